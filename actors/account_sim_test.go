@@ -11,7 +11,8 @@ import (
 // The behaviors of the package documentation are correct on clusters with faults.
 func TestDocumentedBehaviorsUnderFaults(t *testing.T) {
 	sim.EachSeed(t, 2, func(t *testing.T, cfg sim.Config) {
-		cfg.Behaviors, cfg.Duration = []*actors.Behavior{Behavior(), counter()}, 20*time.Second
+		cfg.Behaviors = []*actors.Behavior{Behavior(), counter()}
+		cfg.Duration = 20 * time.Second
 		cfg.AllowOverflow = true // the short example does not limit amounts
 		sim.Test(t, cfg, nil)
 	})

@@ -245,7 +245,8 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	// A turn that adds buckets, timers or tasks must store the state with the new version, even if
 	// it is unchanged. The version keeps older programs away from that data.
 	raisesVersion := a.older && t.effects != nil && len(t.effects.writes)+len(t.effects.timers)+len(t.effects.tasks) > 0
-	changed, stateBytes := a.dirty || raisesVersion || !bytes.Equal(next, a.last), 0
+	changed := a.dirty || raisesVersion || !bytes.Equal(next, a.last)
+	stateBytes := 0
 	if changed {
 		stateBytes = len(next)
 	}

@@ -475,7 +475,8 @@ func TestSeedDecidesRandomNumbers(t *testing.T) {
 	r := newRoster(t, nil)
 	var drawn []uint64
 	r.onEnter = func(tx rosterTx, _ *messages.Member) (*messages.Table, error) {
-		if first, second := tx.Rand(), tx.Rand(); first != second {
+		first := tx.Rand()
+		if second := tx.Rand(); first != second {
 			t.Error("a second call of Rand started over")
 		}
 		drawn = append(drawn, tx.Rand().Uint64())

@@ -59,7 +59,9 @@ func (t *turn) addAtomic(to method, s *messages.Send) {
 
 // checkAtomic returns an error if the transaction can't take a further send.
 func (t *turn) checkAtomic(s *messages.Send) *Error {
-	receiver, locked, others := ActorID{s.GetKind(), s.GetKey()}, t.atomic.GetLocked(), t.remainingAtomic()
+	receiver := ActorID{s.GetKind(), s.GetKey()}
+	locked := t.atomic.GetLocked()
+	others := t.remainingAtomic()
 	twice := receiver == t.actor ||
 		slices.ContainsFunc(locked, func(n *messages.ActorName) bool { return receiver == ActorID{n.GetKind(), n.GetKey()} })
 	bytes := len(s.GetPayload())

@@ -63,7 +63,7 @@ func (r *bucketReader) storeFailed(err error, format string, args ...any) {
 
 // checkOpen panics if the turn or query has ended.
 func (r *bucketReader) checkOpen() {
-	if r.ended || r.turn != nil && r.turn.ended {
+	if r.ended || (r.turn != nil && r.turn.ended) {
 		panic(fmt.Sprintf("actors: a bucket of %s was read after the handler had returned; a handler must not keep its Tx or View",
 			r.activation.id))
 	}

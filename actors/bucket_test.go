@@ -152,7 +152,8 @@ func TestRangesOfABucket(t *testing.T) {
 
 func TestOrderedKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := rapid.Uint64().Draw(t, "a"), rapid.Uint64().Draw(t, "b")
+		a := rapid.Uint64().Draw(t, "a")
+		b := rapid.Uint64().Draw(t, "b")
 		if (a < b) != (actors.OrderedKey(a) < actors.OrderedKey(b)) || actors.KeyNumber(actors.OrderedKey(a)) != a {
 			t.Fatalf("the keys of %d and %d are %q and %q", a, b, actors.OrderedKey(a), actors.OrderedKey(b))
 		}

@@ -38,7 +38,7 @@ func TestCallerWithoutClaimsFails(t *testing.T) {
 			effects, err := run(actors.Input{Method: m, Caller: "alice", Claims: claims})
 			asks := name != "Get"
 			if fails := asks && claims == nil; fails != (err != nil) ||
-				fails && (effects.Changed || !strings.Contains(err.Error(), "upgrade all nodes")) {
+				(fails && (effects.Changed || !strings.Contains(err.Error(), "upgrade all nodes"))) {
 				t.Errorf("%s with the claims %v: %+v, %v", name, claims, effects, err)
 			}
 			if effects.DependsOnCaller != asks {

@@ -77,7 +77,8 @@ func ExampleTask_Go() {
 
 // A dashboard that accepts a state of up to one second ago. Any replica can answer it.
 func ExampleMaxLag() {
-	client, ctx := actorstest.New(exampleT{}, counter()), context.Background()
+	client := actorstest.New(exampleT{}, counter())
+	ctx := context.Background()
 	_, _ = add.Call(ctx, client, "page-42", &pb.AddRequest{Delta: 3})
 	n, err := get.Call(ctx, client, "page-42", &pb.GetRequest{}, actors.MaxLag(time.Second))
 	fmt.Println(n.GetValue(), err)
@@ -86,7 +87,8 @@ func ExampleMaxLag() {
 
 // The same payment may arrive twice, and counts once.
 func ExampleIdempotent() {
-	client, ctx := actorstest.New(exampleT{}, counter()), context.Background()
+	client := actorstest.New(exampleT{}, counter())
+	ctx := context.Background()
 	for range 2 {
 		n, err := add.Call(ctx, client, "page-42", &pb.AddRequest{Delta: 3}, actors.Idempotent("payment-17"))
 		fmt.Println(n.GetValue(), err)
@@ -98,7 +100,8 @@ func ExampleIdempotent() {
 
 // The code of an error says whether the command ran.
 func ExampleCodeOf() {
-	client, ctx := actorstest.New(exampleT{}, counter()), context.Background()
+	client := actorstest.New(exampleT{}, counter())
+	ctx := context.Background()
 	_, err := add.Call(ctx, client, "page-42", &pb.AddRequest{Delta: -1})
 	switch code := actors.CodeOf(err); code {
 	case actors.CodeOK:
@@ -156,7 +159,8 @@ func ExampleQuery_Send() {
 			return nil, nil
 		}),
 	)
-	w, ctx := actorstest.New(exampleT{}, monitor, counter()), context.Background()
+	w := actorstest.New(exampleT{}, monitor, counter())
+	ctx := context.Background()
 	_, _ = add.Call(ctx, w, "page-42", &pb.AddRequest{Delta: 7})
 	_, _ = check.Call(ctx, w, "m", &pb.GetRequest{})
 	w.Settle()

@@ -29,7 +29,8 @@ func ExpireAfter(d time.Duration) Option {
 		if d < expiryMin || d > expiryMax {
 			programmerError(b.kind, "ExpireAfter(%v): the period is between a second and a hundred years", d)
 		}
-		b.expireAfter, b.expiryMethod = d, protocol.ExpiryMethod(d)
+		b.expireAfter = d
+		b.expiryMethod = protocol.ExpiryMethod(d)
 	})
 }
 

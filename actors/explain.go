@@ -46,7 +46,8 @@ type explainer struct {
 
 func (x *explainer) root() *Error {
 	md := x.method.Request.Descriptor()
-	at, kind := x.next(), x.peek()
+	at := x.next()
+	kind := x.peek()
 	if kind == "" || wellKnown(md) {
 		return nil
 	}

@@ -174,7 +174,8 @@ func placeholderText(before string, value any) (string, error) {
 	const types = `a string, []byte, bool, number, enum or time.Time, or a slice of them after "in"`
 	// Elsewhere, a list would be read as a value without quotes, and its elements as conditions.
 	before, opened := strings.CutSuffix(strings.TrimSpace(before), "(")
-	slice, words := reflect.ValueOf(value), strings.Fields(before)
+	slice := reflect.ValueOf(value)
+	words := strings.Fields(before)
 	if n := len(words); slice.Kind() != reflect.Slice || n < 2 || !strings.EqualFold(words[n-1], "in") {
 		return "", fmt.Errorf("is a %T; use %s", value, types)
 	}

@@ -85,7 +85,8 @@ func TestDecodeJSON(t *testing.T) {
 			t.Errorf("%s: %v", test, err)
 			continue
 		}
-		got, want := order.Request.New().Interface(), order.Request.New().Interface()
+		got := order.Request.New().Interface()
+		want := order.Request.New().Interface()
 		if err := proto.Unmarshal(payload, got); err != nil {
 			t.Errorf("%s: the payload does not decode: %v", test, err)
 		}

@@ -131,7 +131,8 @@ func (l libraryTurn) StopTask(name, label string) {
 	if label == "" {
 		l.t.fail("StopTask of %s needs a label", name)
 	}
-	p, stop := l.t.addEffect(len(name)+len(label)), library.StoppedTask{Name: name, Label: label}
+	p := l.t.addEffect(len(name) + len(label))
+	stop := library.StoppedTask{Name: name, Label: label}
 	for _, row := range p.tasks {
 		if row.GetName() == name && row.GetLabel() == label {
 			row.Stopped = true

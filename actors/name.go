@@ -43,7 +43,7 @@ func ValidateKind(kind string) error {
 	for i := range len(kind) {
 		c := kind[i]
 		letter := c >= 'a' && c <= 'z'
-		if !letter && (i == 0 || !isDigit(c) && c != '_' && c != '-') {
+		if !letter && (i == 0 || (!isDigit(c) && c != '_' && c != '-')) {
 			return invalidf("the kind %q is not a name: use a-z, 0-9, _ and -, and start with a letter", kind)
 		}
 	}
@@ -84,8 +84,8 @@ func validMethod(name string) bool {
 	}
 	for i := range len(name) {
 		c := name[i]
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
-		if !letter && (i == 0 || !isDigit(c) && c != '_') {
+		letter := (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
+		if !letter && (i == 0 || (!isDigit(c) && c != '_')) {
 			return false
 		}
 	}

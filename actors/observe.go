@@ -17,7 +17,8 @@ type Execution struct {
 // [WorkMethod.Replace].
 func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 	c := *b
-	c.methods, c.byName = nil, make(map[string]*Method, len(b.byName))
+	c.methods = nil
+	c.byName = make(map[string]*Method, len(b.byName))
 	for _, m := range b.methods {
 		observed := *m
 		observed.behavior = &c
@@ -35,7 +36,8 @@ func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 			x.Effects, x.Err = m.run(a, in)
 			return x.Effects, x.Err
 		}
-		c.methods, c.byName[m.Name] = append(c.methods, &observed), &observed
+		c.methods = append(c.methods, &observed)
+		c.byName[m.Name] = &observed
 	}
 	c.defineBuiltins()
 	c.tasks = make(map[string]*WorkMethod, len(b.tasks))

@@ -117,7 +117,8 @@ func (t *turn) checkEffects(m *Method) error {
 		return failed(nil, "%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, "+
 			"which would keep the actor's key; send to another actor that does", m.Name, a.id)
 	}
-	if n, limit := t.timerCount(), a.behavior.timersMax; n > limit && p.moreTimers > 0 && !p.deleted {
+	limit := a.behavior.timersMax
+	if n := t.timerCount(); n > limit && p.moreTimers > 0 && !p.deleted {
 		return failed(nil, "%s of %s: the actor would have %d timers, more than the %d that actors.MaxTimers allows",
 			m.Name, a.id, n, limit)
 	}
@@ -132,7 +133,8 @@ func refusal(m *Method, id ActorID, e *Error) *Error {
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works, e.Canceled, e.Stopped = p.sends, p.events, p.tasks, p.canceled, p.stopped
-	e.Spans, a.canceled = p.spans, append(a.canceled, p.canceled...)
+	e.Spans = p.spans
+	a.canceled = append(a.canceled, p.canceled...)
 	if p.deleted {
 		e.Erased, a.erased = p.erased, a.erased || p.erased
 		return
@@ -231,8 +233,10 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 			canceled[name] = next
 		}
 	}
-	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(canceled)
-	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false
+	e.Deleted, e.Changed, e.State, e.Buckets = true, false, nil, nil
+	e.Timers = a.changeTimers(canceled)
+	a.state = a.behavior.state.New().Interface()
+	a.last, a.dirty, a.older = nil, false, false
 	a.dropRecent()
 	if cache, ok := a.cache.(library.Closer); ok {
 		cache.Close()

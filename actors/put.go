@@ -63,7 +63,9 @@ func (a *Activation) put(in Input) (Effects, error) {
 			"%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
 	}
 	diff := &plan.diff
-	diff.given, diff.position, diff.toEnd = step.GetEntries(), string(step.GetAfter()), step.GetToEnd()
+	diff.given = step.GetEntries()
+	diff.position = string(step.GetAfter())
+	diff.toEnd = step.GetToEnd()
 	if err := a.readBuckets(diff.compare); err != nil {
 		return Effects{}, err
 	}
@@ -72,7 +74,7 @@ func (a *Activation) put(in Input) (Effects, error) {
 		result.Position = []byte(diff.position)
 	}
 	// Without Replace, a step may only continue an actor that has exactly the data before it.
-	if a.exists && !step.GetReplace() && (first && plan.differs() || diff.inserted || diff.removed+diff.overwritten > 0) {
+	if a.exists && !step.GetReplace() && ((first && plan.differs()) || diff.inserted || diff.removed+diff.overwritten > 0) {
 		plan = &putPlan{result: &messages.PutResult{Exists: true}}
 	}
 	return a.carryOut(in.Method, plan)
@@ -101,7 +103,7 @@ func (a *Activation) planPut(step *messages.PutStep, hasState bool) (*putPlan, e
 			return nil, err
 		}
 		p.result.Created = !a.exists
-		p.result.StateChanged = !a.exists || a.withheld || a.older && !p.next.older || !bytes.Equal(a.last, p.next.last)
+		p.result.StateChanged = !a.exists || a.withheld || (a.older && !p.next.older) || !bytes.Equal(a.last, p.next.last)
 	}
 	p.result.StateDigest = protocol.PutDigest(p.next.last)
 	return p, nil
@@ -111,7 +113,7 @@ func (a *Activation) planPut(step *messages.PutStep, hasState bool) (*putPlan, e
 func (a *Activation) carryOut(m *Method, p *putPlan) (Effects, error) {
 	p.result.Written, p.result.Removed = uint32(len(p.diff.writes)-p.diff.removed), uint32(p.diff.removed)
 	reply, err := encode(p.result)
-	if err != nil || m.Query || !p.differs() && !p.result.GetDeleted() {
+	if err != nil || m.Query || (!p.differs() && !p.result.GetDeleted()) {
 		return Effects{Reply: reply}, err
 	}
 	if p.result.GetDeleted() {
@@ -142,7 +144,8 @@ func (a *Activation) carryOut(m *Method, p *putPlan) (Effects, error) {
 
 // checkPut returns an error if the behavior can't take a step.
 func (a *Activation) checkPut(step *messages.PutStep) error {
-	b, undoes := a.behavior, step.GetUndoes() != "" || len(step.GetTogether()) > 0
+	b := a.behavior
+	undoes := step.GetUndoes() != "" || len(step.GetTogether()) > 0
 	switch version := step.GetBehaviorVersion(); {
 	case ReservedKind(b.kind):
 		return invalidf("the kind %s belongs to the cluster itself, so its data cannot be replaced", b.kind)

@@ -114,7 +114,8 @@ func (d *bucketDiff) stored(bucket, key string, value []byte) bool {
 // take returns the next given entry.
 func (d *bucketDiff) take() *messages.BucketWrite {
 	e := d.given[0]
-	d.given, d.position = d.given[1:], messages.EntryPosition(e.GetBucket(), e.GetKey())
+	d.given = d.given[1:]
+	d.position = messages.EntryPosition(e.GetBucket(), e.GetKey())
 	return e
 }
 

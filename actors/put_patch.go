@@ -92,7 +92,8 @@ func (a *Activation) stateDigest() uint64 {
 // strict is set, an entry may also have its new value already.
 func (d *bucketDiff) patch(read *bucketReader, entries []*messages.EntryPatch, strict bool) bool {
 	for _, e := range entries {
-		w, digest := e.GetWrite(), uint64(protocol.DigestAbsent)
+		w := e.GetWrite()
+		digest := uint64(protocol.DigestAbsent)
 		value, found := read.get(w.GetBucket(), string(w.GetKey()))
 		if found {
 			digest = protocol.PutDigest(value)

@@ -24,7 +24,8 @@ func TestStateWithRequiredFields(t *testing.T) {
 			return wrapperspb.String(""), nil
 		}),
 		actors.On(actors.NewCommand[text, text]("strict", "Set"), func(tx *actors.Tx[state], m text) (text, error) {
-			tx.State.NamePart, tx.State.IsExtension = new("a"), new(true)
+			tx.State.NamePart = new("a")
+			tx.State.IsExtension = new(true)
 			return m, nil
 		}))
 	a, err := b.Activate(actors.ActorID{Kind: "strict", Key: "x"}, actors.Stored{}, nil)

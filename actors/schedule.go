@@ -78,7 +78,7 @@ func firingOf(timer *messages.Timer, now int64) (f *firing, err error) {
 	from := max(now, f.due)
 	switch timer.GetPolicy() {
 	case messages.TimerPolicy_TIMER_POLICY_SKIP:
-		f.skip = times.after(f.due) <= now || times.cron != nil && now-f.due > int64(cronGrace)
+		f.skip = times.after(f.due) <= now || (times.cron != nil && now-f.due > int64(cronGrace))
 	case messages.TimerPolicy_TIMER_POLICY_ALL:
 		if limit := int64(timer.GetMissedMax()); limit > 0 {
 			f.due = times.newest(limit, from)

@@ -34,7 +34,8 @@ func reporter(options ...actors.SendOption) *actors.Behavior {
 }
 
 func TestMissedRuns(t *testing.T) {
-	hourly, interval := actors.Cron("30 * * * *", "Asia/Kolkata"), actors.Every(time.Hour)
+	hourly := actors.Cron("30 * * * *", "Asia/Kolkata")
+	interval := actors.Every(time.Hour)
 	const long = 4*time.Hour + 30*time.Minute
 	// The downtime begins at midnight, and an hour of service follows it.
 	for name, c := range map[string]struct {
@@ -81,7 +82,8 @@ func TestScheduleBeginsLater(t *testing.T) {
 }
 
 func TestSchedulesThatFailTheTurn(t *testing.T) {
-	daily, hourly := actors.Cron("@daily", "UTC"), actors.Every(time.Hour)
+	daily := actors.Cron("@daily", "UTC")
+	hourly := actors.Every(time.Hour)
 	for _, c := range []struct {
 		options []actors.SendOption
 		want    string

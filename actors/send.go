@@ -117,7 +117,8 @@ func (q Query[Req, Rep]) Send(tx Turn, key string, msg Req, options ...SendOptio
 //
 // Timers are rows on disk: a million of them use no memory until they are due.
 func (c Command[Req, Rep]) Schedule(tx Turn, msg Req, options ...SendOption) {
-	t, spec := inTurn(tx, "Schedule"), specOf(options)
+	t := inTurn(tx, "Schedule")
+	spec := specOf(options)
 	if !spec.timed && spec.err == nil {
 		t.fail("timer for %s: it has no time; add actors.In, actors.At or actors.Every", c)
 	}
@@ -273,7 +274,7 @@ func (a *Activation) checkReceiver(to method) error {
 		return nil
 	}
 	b := a.receivers[to.kind]
-	if b == nil && (!a.receiversComplete || a.servedElsewhere != nil && a.servedElsewhere(to.kind)) {
+	if b == nil && (!a.receiversComplete || (a.servedElsewhere != nil && a.servedElsewhere(to.kind))) {
 		return nil
 	}
 	if b == nil {
@@ -310,7 +311,8 @@ func textOf(err error) string {
 // is finalized; until then, the turn fails.
 func ReplyTo[Rep, Ack proto.Message](c Command[Rep, Ack]) SendOption {
 	return sendOption(func(s *sendSpec) {
-		s.replyKind, s.replyTo, s.replyType = c.kind, c.name, messageType[Rep]().Descriptor()
+		s.replyKind, s.replyTo = c.kind, c.name
+		s.replyType = messageType[Rep]().Descriptor()
 	})
 }
 

@@ -45,7 +45,8 @@ func TestEffects(t *testing.T) {
 		m.Value = "spoilt"
 		return nil
 	})
-	one, two := encoded(t, text("1")), encoded(t, text("2"))
+	one := encoded(t, text("1"))
+	two := encoded(t, text("2"))
 	want := actors.Effects{
 		Sends: []*messages.Send{
 			{
@@ -215,7 +216,7 @@ func TestTaskRuns(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		reply, err := w.Run(ctx, []byte(test.payload))
-		if string(reply) != test.reply || (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
+		if string(reply) != test.reply || (err == nil) != (test.err == "") || (err != nil && !strings.Contains(err.Error(), test.err)) {
 			t.Errorf("%s: got %q, %v; want %q, %q", test.name, reply, err, test.reply, test.err)
 		}
 	}
@@ -277,7 +278,7 @@ func TestSendsToUndefinedMethods(t *testing.T) {
 			actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value](test.kind, test.method).Send(tx, "x", nil)
 			return nil
 		})
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
 			t.Errorf("a send to %s.%s: got %v, want %q", test.kind, test.method, err, test.want)
 		}
 	}

@@ -79,7 +79,8 @@ func (b *Behavior) bindService() {
 		programmerError(b.kind, "%s is the service of kind %q; set option (ringmaster.actor.kind) = %q", s.Name, s.Kind, b.kind)
 	}
 	for _, declared := range s.Methods {
-		md, m := b.served.Methods().ByName(protoreflect.Name(declared.Name)), b.byName[declared.Name]
+		md := b.served.Methods().ByName(protoreflect.Name(declared.Name))
+		m := b.byName[declared.Name]
 		switch {
 		case m == nil:
 			programmerError(b.kind, "%s has no handler", md.FullName())
@@ -132,7 +133,8 @@ func ParseService(sd protoreflect.ServiceDescriptor) (*Service, error) {
 		return nil, declarationError(sd, "the service has no methods")
 	}
 	for i := range sd.Methods().Len() {
-		md, parse, list := sd.Methods().Get(i), parseServiceMethod, &s.Methods
+		md := sd.Methods().Get(i)
+		parse, list := parseServiceMethod, &s.Methods
 		if proto.HasExtension(md.Options(), actorpb.E_Live) {
 			parse, list = parseLiveMethod, &s.Live
 		}
@@ -195,7 +197,7 @@ func parseServiceMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error)
 		case !protoOption[bool](fd, actorpb.E_Key):
 		case m.KeyField != nil:
 			return m, declarationError(fd, "%s is already the key field; a request has only one", m.KeyField.Name())
-		case fd.Kind() != protoreflect.StringKind || fd.IsList() || fd.ContainingOneof() != nil && !fd.HasOptionalKeyword():
+		case fd.Kind() != protoreflect.StringKind || fd.IsList() || (fd.ContainingOneof() != nil && !fd.HasOptionalKeyword()):
 			return m, declarationError(fd, "a key field must be a single string outside a oneof")
 		default:
 			m.KeyField = fd
@@ -224,7 +226,7 @@ func defaultKind(service string) string {
 	var kind strings.Builder
 	for i, r := range name {
 		if i > 0 && unicode.IsUpper(r) && name[i-1] != '_' &&
-			(!unicode.IsUpper(name[i-1]) || i+1 < len(name) && unicode.IsLower(name[i+1])) {
+			(!unicode.IsUpper(name[i-1]) || (i+1 < len(name) && unicode.IsLower(name[i+1]))) {
 			kind.WriteByte('_')
 		}
 		kind.WriteRune(unicode.ToLower(r))

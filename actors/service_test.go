@@ -18,7 +18,8 @@ func productCommand[Req proto.Message](name string) actors.Option {
 
 func TestServeWithHandWrittenTokens(t *testing.T) {
 	file := shoppb.File_shop_shop_proto
-	serve, record := actors.Serve(file, "ProductService"), productCommand[*shoppb.RecordSaleRequest]("RecordSale")
+	serve := actors.Serve(file, "ProductService")
+	record := productCommand[*shoppb.RecordSaleRequest]("RecordSale")
 	get := actors.Read(actors.NewQuery[*shoppb.GetSalesRequest, *shoppb.Sales]("product", "GetSales"),
 		func(actors.View[*shoppb.Sales], *shoppb.GetSalesRequest) (*shoppb.Sales, error) { return nil, nil })
 

@@ -179,7 +179,7 @@ func (t *turn) checkTask(kind, name, doneKind, doneName string, s *taskSpec) err
 		return s.err
 	case kind != own || t.activation.behavior.tasks[name] == nil:
 		return fmt.Errorf("the behavior of %s does not define it; add actors.Do", t.actor)
-	case doneKind != own || s.kind != own || s.progress != nil && s.progress.kind != own:
+	case doneKind != own || s.kind != own || (s.progress != nil && s.progress.kind != own):
 		return fmt.Errorf("its result goes to %s, so it takes commands of kind %s", t.actor, own)
 	}
 	if s.progress != nil {
@@ -278,7 +278,7 @@ func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err
 		}
 	}()
 	if a := attempt.From(ctx); a != nil && w.method != nil {
-		a.Limited = w.Policy.Concurrency > 0 || w.Limits != nil && (w.Limits.All.Concurrency > 0 || w.Limits.ByKey.Concurrency > 0)
+		a.Limited = w.Policy.Concurrency > 0 || (w.Limits != nil && (w.Limits.All.Concurrency > 0 || w.Limits.ByKey.Concurrency > 0))
 		if m, ok := w.method(a.Row.GetOnProgress()); ok {
 			a.ReportType = m.Request.Descriptor().FullName()
 		} else if w.Report != nil {

@@ -43,7 +43,8 @@ func LimitBy[Req, Rep proto.Message](task Task[Req, Rep], key func(msg Req) stri
 		if key == nil {
 			programmerError(b.kind, "the key function of task %s is nil", task)
 		}
-		limits, request := b.limitsOf(task.kind, task.name), definedType[Req](b.kind, "the request of "+task.name)
+		limits := b.limitsOf(task.kind, task.name)
+		request := definedType[Req](b.kind, "the request of "+task.name)
 		b.setLimit(&limits.ByKey, task.name, limit)
 		limits.Key = func(payload []byte) (_ string, err error) {
 			defer func() {

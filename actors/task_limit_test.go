@@ -14,7 +14,8 @@ import (
 
 func TestMistakesInLimits(t *testing.T) {
 	type text = *wrapperspb.StringValue
-	task, one := actors.NewTask[text, text]("shop", "Charge"), actors.TaskLimit{Rate: 1}
+	task := actors.NewTask[text, text]("shop", "Charge")
+	one := actors.TaskLimit{Rate: 1}
 	for want, option := range map[string]actors.Option{
 		"limits nothing":           actors.Limit(task, actors.TaskLimit{}),
 		"must not be negative":     actors.Limit(task, actors.TaskLimit{Concurrency: -1}),

@@ -160,7 +160,9 @@ func (s *sendSpec) timer(now time.Time, method string, payload []byte) *messages
 		if !s.at.IsZero() || s.after > 0 {
 			timer.Due-- // the start itself may match the expression
 		}
-		timer.Due, timer.Cron, timer.Zone = series{cron: s.cron}.after(timer.GetDue()), s.cron.Expression(), s.cron.Zone().String()
+		timer.Due = series{cron: s.cron}.after(timer.GetDue())
+		timer.Cron = s.cron.Expression()
+		timer.Zone = s.cron.Zone().String()
 	}
 	return timer
 }

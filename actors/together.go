@@ -110,7 +110,8 @@ func ReadTogether(ctx context.Context, client Client, queries ...AnyQuery) error
 // CallTogether is [ReadTogether] for one query and request on several actors. It returns the replies in the
 // order of the keys, or an error if any query rejects.
 func (q Query[Req, Rep]) CallTogether(ctx context.Context, client Client, keys []string, msg Req) ([]Rep, error) {
-	bound, queries := make([]*BoundQuery[Rep], len(keys)), make([]AnyQuery, len(keys))
+	bound := make([]*BoundQuery[Rep], len(keys))
+	queries := make([]AnyQuery, len(keys))
 	for i, key := range keys {
 		bound[i] = q.Of(key, msg)
 		queries[i] = bound[i]

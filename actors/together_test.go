@@ -23,7 +23,8 @@ func TestReadTogetherWithARejection(t *testing.T) {
 	if _, err := Open.Call(t.Context(), w, "alice", &bankpb.OpenRequest{Deposit: 10}); err != nil {
 		t.Fatal(err)
 	}
-	front, alice := closed.Of("front", nil), Balance.Of("alice", nil)
+	front := closed.Of("front", nil)
+	alice := Balance.Of("alice", nil)
 	err := actors.ReadTogether(t.Context(), w, front, alice)
 	if actors.RejectionOf(err).GetCode() != "closed" || !errors.Is(front.Err, err) || front.Reply != nil {
 		t.Errorf("got %v, and %v, %v for the door", err, front.Reply, front.Err)

@@ -329,7 +329,8 @@ func (c *crate) compare(t *rapid.T, want crateModel, now time.Time) {
 		t.Fatal(err, panicked)
 	}
 	s := c.stored
-	s.entries, s.timers = maps.Clone(s.entries), maps.Clone(s.timers)
+	s.entries = maps.Clone(s.entries)
+	s.timers = maps.Clone(s.timers)
 	for _, e := range c.untaken {
 		s.take(e)
 	}

@@ -9,7 +9,8 @@ func (a *Activation) storeUpgraded(in Input) (e Effects, err error) {
 	if err := decodePayload(in.Method, in.Payload, step); err != nil {
 		return Effects{}, err
 	}
-	if want, b := step.GetBehaviorVersion(), a.behavior; want != b.version {
+	b := a.behavior
+	if want := step.GetBehaviorVersion(); want != b.version {
 		return Effects{}, failed(nil, "%s: its master runs version %d, not %d; finish the rollout first", a.id, b.version, want)
 	}
 	if a.older {

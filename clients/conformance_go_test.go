@@ -26,7 +26,8 @@ func goValue(name string) kinds {
 	if name == "too large" {
 		return &statepb.Kinds{PlainString: strings.Repeat("a", 20<<20)}
 	}
-	buffer, infinity := []byte{0, 255, 62}, float32(math.Inf(1))
+	buffer := []byte{0, 255, 62}
+	infinity := float32(math.Inf(1))
 	return map[string]kinds{
 		"extreme integers":           {PlainInt64: math.MinInt64, PlainUint64: math.MaxUint64},
 		"floats that are not finite": {PlainDouble: math.NaN(), RepeatedFloat: []float32{infinity, -infinity}},

@@ -52,7 +52,9 @@ func (s *suite) testShutdowns(t *testing.T) {
 
 // startLoad returns a function that closes the client, and returns the result of each call by its actor's key.
 func (s *suite) startLoad(t *testing.T, l load) func() map[string]result {
-	ctx, ended, closing := limited(t), make(chan error, 1), make(chan struct{})
+	ctx := limited(t)
+	ended := make(chan error, 1)
+	closing := make(chan struct{})
 	var results map[string]result
 	order := func() { close(closing) }
 	if s.program == nil {
@@ -110,7 +112,8 @@ func (s *suite) versions(t *testing.T, l load) map[string]uint64 {
 
 // checkOutcomes compares the results with the actors, and returns how many calls have each outcome.
 func (s *suite) checkOutcomes(t *testing.T, l load, results map[string]result) map[string]int {
-	versions, outcomes := s.versions(t, l), map[string]int{}
+	versions := s.versions(t, l)
+	outcomes := map[string]int{}
 	for key := range versions {
 		if _, ended := results[key]; !ended {
 			t.Errorf("the call of %s has no result", key)

@@ -109,7 +109,7 @@ func (s *suite) testResults(t *testing.T) {
 		}
 		t.Run(test.Name, func(t *testing.T) {
 			value, code, attempts := s.finish(t, s.start(t, "run", ""), test.Name)
-			if len(attempts) != 1 || test.Stored == nil && code != "failed" || test.Stored != nil && !test.accepts(t, value) {
+			if len(attempts) != 1 || (test.Stored == nil && code != "failed") || (test.Stored != nil && !test.accepts(t, value)) {
 				t.Errorf("got %v and the code %q after %d attempts, want one of %q", value, code, len(attempts), test.Stored)
 			}
 		})

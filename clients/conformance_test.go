@@ -179,7 +179,7 @@ func (s *suite) testRequests(t *testing.T) {
 				}
 				return
 			}
-			if got.Outcome != "not_run" || got.Code != "invalid" && got.Code != "too_large" || proto.Size(stored) > 0 {
+			if got.Outcome != "not_run" || (got.Code != "invalid" && got.Code != "too_large") || proto.Size(stored) > 0 {
 				t.Errorf("got %+v, and stored %v; want a refusal", got, stored)
 			}
 		})

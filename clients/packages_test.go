@@ -105,7 +105,8 @@ func newStage(t *testing.T) *stage {
 
 // controls lets the scripts kill nodes, and get tickets and orders. It also serves the page.
 func (s *stage) controls() http.Handler {
-	mux, restarting := http.NewServeMux(), new(sync.Mutex)
+	mux := http.NewServeMux()
+	restarting := new(sync.Mutex)
 	mux.Handle("/", http.FileServer(http.Dir(s.dir)))
 	mux.HandleFunc("/order/{attempt}/{process}/{run...}", s.serveOrder)
 	mux.HandleFunc("/restart/{nodes}", func(_ http.ResponseWriter, r *http.Request) {
@@ -151,7 +152,9 @@ func (s *stage) install(t *testing.T) {
 
 func (s *stage) command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, program, args...)
-	c.Dir, c.Env, c.WaitDelay = s.dir, append(os.Environ(), s.env...), time.Minute
+	c.Dir = s.dir
+	c.Env = append(os.Environ(), s.env...)
+	c.WaitDelay = time.Minute
 	return c
 }
 

@@ -24,7 +24,8 @@ func TestWebProject(t *testing.T) {
 	here, err := os.Getwd()
 	check(t, err)
 	ports := testnodes.New(t, nil)
-	node, page := ports.Addrs[0], ports.SpareAddr(9)
+	node := ports.Addrs[0]
+	page := ports.SpareAddr(9)
 	s := &stage{dir: t.TempDir(), env: []string{asProgram + "=1", "VITE_NODES=http://" + node, "CHROMIUM=" + chromium(t)}}
 	s.run(t, os.Args[0], "new", "my-shop", "--web", "--ringmaster", filepath.Dir(here))
 	s.dir = filepath.Join(s.dir, "my-shop")
@@ -57,7 +58,8 @@ func TestWebProject(t *testing.T) {
 func (s *stage) serve(t *testing.T, program string, args ...string) {
 	c := s.command(t.Context(), program, args...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	c.Stdout, c.Stderr = t.Output(), t.Output()
+	c.Stdout = t.Output()
+	c.Stderr = t.Output()
 	check(t, c.Start())
 	t.Cleanup(func() { c.Wait() })
 }

@@ -14,7 +14,8 @@ func TestNodeWithRolesDoesNotStartWithoutThem(t *testing.T) {
 	if err := nodes[0].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	cfg, history := configs[0], filepath.Join(configs[0].Dir, accessHistoryFile)
+	cfg := configs[0]
+	history := filepath.Join(configs[0].Dir, accessHistoryFile)
 	cfg.AccessFile = ""
 	n, err := Start(t.Context(), cfg)
 	if err == nil {

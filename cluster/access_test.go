@@ -28,7 +28,8 @@ import (
 // A token that is created on one node works on the others, and stops working everywhere.
 func TestNodesShareAccessFile(t *testing.T) {
 	t.Parallel()
-	a, dir := newAuthority(t), t.TempDir()
+	a := newAuthority(t)
+	dir := t.TempDir()
 	files := make([]string, 2)
 	nodes := make([]*Node, 2)
 	for i := range nodes {
@@ -38,7 +39,10 @@ func TestNodesShareAccessFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg := testConfig(t)
-		cfg.Name, cfg.APITLS, cfg.PeerTLS, cfg.AccessFile, cfg.Expect = name, a.node(name), a.node(name), files[i], 2
+		cfg.Name = name
+		cfg.APITLS = a.node(name)
+		cfg.PeerTLS = a.node(name)
+		cfg.AccessFile, cfg.Expect = files[i], 2
 		cfg.APITLS.ClientCAs = cfg.APITLS.RootCAs
 		if i > 0 {
 			cfg.Join = []string{nodes[0].GossipAddr()}
@@ -87,10 +91,13 @@ func startWithRoles(t *testing.T, count int) (nodes []*Node, configs []Config) {
 		owner := &issued{dir: home, owner: certs.NodeOwner, name: localName(i)}
 		cfg := testConfig(t)
 		if i > 0 {
-			owner.dir, cfg.Join = t.TempDir(), []string{nodes[0].GossipAddr()}
+			owner.dir = t.TempDir()
+			cfg.Join = []string{nodes[0].GossipAddr()}
 		}
 		owner.write(t, ca)
-		cfg.Expect, cfg.Dir, cfg.AccessFile = count, t.TempDir(), filepath.Join(owner.dir, "access.yaml")
+		cfg.Expect = count
+		cfg.Dir = t.TempDir()
+		cfg.AccessFile = filepath.Join(owner.dir, "access.yaml")
 		cfg.Certificates, err = certs.NewSource(owner.dir, certs.NodeOwner, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -98,7 +105,8 @@ func startWithRoles(t *testing.T, count int) (nodes []*Node, configs []Config) {
 		if err := access.Create(cfg.AccessFile); err != nil {
 			t.Fatal(err)
 		}
-		nodes, configs = append(nodes, startNode(t, cfg)), append(configs, cfg)
+		nodes = append(nodes, startNode(t, cfg))
+		configs = append(configs, cfg)
 	}
 	for _, n := range nodes {
 		await(t, n.Name()+" to be ready", n.Ready())
@@ -242,7 +250,8 @@ func TestProbesWithoutCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fromFiles, fixed := testConfig(t), testConfig(t)
+	fromFiles := testConfig(t)
+	fixed := testConfig(t)
 	fromFiles.Certificates = issue(t, ca, certs.NodeOwner, "n1").source
 	fixed.APITLS = a.node("n1")
 	fixed.APITLS.ClientCAs, fixed.APITLS.ClientAuth = fixed.APITLS.RootCAs, tls.RequireAndVerifyClientCert

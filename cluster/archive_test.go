@@ -111,7 +111,8 @@ func (o *outage) set(f s3test.Fault) { o.fault.Store(&f) }
 // These tests mostly wait, so they run together. The environment can name only one store.
 func TestArchiveWithOutages(t *testing.T) {
 	testkit.Slow(t)
-	store, outages := s3test.Start(t), map[string]*outage{}
+	store := s3test.Start(t)
+	outages := map[string]*outage{}
 	for name, test := range map[string]func(*testing.T, *outage){
 		"survives": archiveSurvivesAnOutage, "gap": archiveClosesAGap, "erasures": erasuresWaitForTheArchive,
 	} {
@@ -137,7 +138,9 @@ func TestArchiveWithOutages(t *testing.T) {
 // would be gone long before the store returns.
 func archiveSurvivesAnOutage(t *testing.T, store *outage) {
 	cfg := movesConfig(t)
-	cfg.Behaviors, cfg.Dir, cfg.Partitions, cfg.ReplaceAfter = vaultConfig(t).Behaviors, t.TempDir(), 8, time.Hour
+	cfg.Behaviors = vaultConfig(t).Behaviors
+	cfg.Dir = t.TempDir()
+	cfg.Partitions, cfg.ReplaceAfter = 8, time.Hour
 	shortLogs(&cfg)
 	l := startLocal(t, 3, cfg)
 	n1 := l.Node("n1")
@@ -152,7 +155,9 @@ func archiveSurvivesAnOutage(t *testing.T, store *outage) {
 	v.calls(300)
 	table := n1.engine.Table()
 	splitAt(t, n1, table.GetAssignments()[slices.IndexFunc(table.GetAssignments(), (*messages.Assignment).GetShared)].GetPartition())
-	cfg.Name, cfg.Dir, cfg.Join = "n4", filepath.Join(cfg.Dir, "n4"), []string{n1.GossipAddr()}
+	cfg.Name = "n4"
+	cfg.Dir = filepath.Join(cfg.Dir, "n4")
+	cfg.Join = []string{n1.GossipAddr()}
 	n4 := startNode(t, cfg)
 	waitFor(t, "the new node to be a master", func() bool {
 		return slices.Contains(n1.engine.Route().GetMasters()[1:], n4.self.GetNodeId())
@@ -184,11 +189,13 @@ func archiveClosesAGap(t *testing.T, store *outage) {
 	cfg.Partitions, cfg.ReplicaLimits.ArchiveLogBytes = 2, 16<<10
 	shortLogs(&cfg)
 	l := startLocal(t, 1, cfg)
-	v, admin := &vault{t: t}, backupAdmin{t, l.Nodes()[0]}
+	v := &vault{t: t}
+	admin := backupAdmin{t, l.Nodes()[0]}
 	v.fill(admin.n.Client())
 	first := admin.good(admin.set(store.location, everySecond+`,"keep":2`)).LastGood
 
-	hanging, end := make(chan struct{}), sync.Once{}
+	hanging := make(chan struct{})
+	end := sync.Once{}
 	defer end.Do(func() { close(hanging) })
 	store.set(func(http.ResponseWriter, *http.Request) bool {
 		<-hanging
@@ -308,7 +315,8 @@ func TestArchiveStartsNewChains(t *testing.T) {
 func TestArchiveNeedsLevel4(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Name, cfg.Partitions, cfg.level = "n1", 1, new(uint32(ring.Level3))
+	cfg.Name, cfg.Partitions = "n1", 1
+	cfg.level = new(uint32(ring.Level3))
 	admin := backupAdmin{t, startNode(t, cfg)}
 	await(t, "the node to be ready", admin.n.Ready())
 	for fields, want := range map[string]string{everySecond: "feature level 4", yearly + `,"log_every_ms":10`: "between 1s and 60s"} {

@@ -18,7 +18,8 @@ func TestAuditLogRecordsAccessToStoredData(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), auditFile)
 	s := startSite(t, 1, func(c *Config) { c.AuditLog = file })
-	admin, step := s.dial("admin"), replacing(wrapperspb.String("rewritten"), 0)
+	admin := s.dial("admin")
+	step := replacing(wrapperspb.String("rewritten"), 0)
 	mustPut(t, admin, "diary/alice", step)
 	step.Replace = false
 	mustPut(t, admin, "diary/bob", step)

@@ -52,7 +52,8 @@ func (b *receiptBook) count() int {
 func killedCluster(t *testing.T, limits replica.Limits, receipts int) ([]string, *receiptBook) {
 	t.Helper()
 	cfg := vaultConfig(t)
-	cfg.Dir, cfg.Partitions, cfg.ReplicaLimits = t.TempDir(), 2, limits
+	cfg.Dir = t.TempDir()
+	cfg.Partitions, cfg.ReplicaLimits = 2, limits
 	l := startLocal(t, 3, cfg)
 	book, v := &receiptBook{}, &vault{t: t}
 	c := l.Node("n1").Client()
@@ -142,7 +143,7 @@ func uncut(t *testing.T, l *Local, r *audit.Receipt, kept bool) string {
 		if err := errors.Join(err, entryErr, proto.Unmarshal(value, cut)); err != nil {
 			t.Fatal(err)
 		}
-		if cut.GetIndex() < r.Index || stored && !kept {
+		if cut.GetIndex() < r.Index || (stored && !kept) {
 			return fmt.Sprintf("%s has entry %d of partition %d", n.Name(), r.Index, r.Partition)
 		}
 	}
@@ -302,7 +303,7 @@ func TestAuditFindsCorruption(t *testing.T) {
 				t.Fatal(err)
 			}
 			found := strings.Join(slices.Concat(report.Violations, report.Open), "\n")
-			if c.finds == "" && found != "" || !strings.Contains(found, c.finds) {
+			if (c.finds == "" && found != "") || !strings.Contains(found, c.finds) {
 				t.Errorf("found:\n%.2000s\nwant: %q", found, c.finds)
 			}
 		})
@@ -332,7 +333,8 @@ func changedState(t *testing.T, s *storage.Store, of *audit.Receipt) (ops []rows
 func TestReceipts(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, testConfig(t))
-	ctx, c := t.Context(), n.Client()
+	ctx := t.Context()
+	c := n.Client()
 	var first, again, second actors.Receipt
 	key := actors.Idempotent("one")
 	for _, r := range []*actors.Receipt{&first, &again} {

@@ -23,8 +23,10 @@ func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ctx, cfg := t.Context(), testConfig(t)
-	cfg.Behaviors, cfg.Partitions = []*actors.Behavior{register.Behavior()}, 1
+	ctx := t.Context()
+	cfg := testConfig(t)
+	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
+	cfg.Partitions = 1
 	empty := cfg
 	cfg.Dir = t.TempDir()
 	value := func(key string) string { return "<" + key + ">" + strings.Repeat(key, 100_000) }

@@ -313,7 +313,8 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 	}
 
 	to := startLocal(t, 1, vaultConfig(t))
-	o, c := operatorOf(t, to), to.Nodes()[0].Client()
+	o := operatorOf(t, to)
+	c := to.Nodes()[0].Client()
 	answers := func(want int64) {
 		t.Helper()
 		if n, err := counter.Add.Call(ctx, c, account(0), &counterpb.AddRequest{Delta: 1}); err != nil || n.GetValue() != want {
@@ -348,8 +349,10 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 // cluster accepts the backup again.
 func TestAbortPartialRestore(t *testing.T) {
 	t.Parallel()
-	ctx, path := t.Context(), filepath.Join(t.TempDir(), "one")
-	from, to := startLocal(t, 1, testConfig(t)), startLocal(t, 1, testConfig(t))
+	ctx := t.Context()
+	path := filepath.Join(t.TempDir(), "one")
+	from := startLocal(t, 1, testConfig(t))
+	to := startLocal(t, 1, testConfig(t))
 	for i := range vaultAccounts {
 		if _, err := counter.Add.Call(ctx, from.Nodes()[0].Client(), account(i), &counterpb.AddRequest{Delta: 1}); err != nil {
 			t.Fatal(err)
@@ -364,7 +367,8 @@ func TestAbortPartialRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	v, o := &vault{t: t}, operatorOf(t, to)
+	v := &vault{t: t}
+	o := operatorOf(t, to)
 	v.until("the newest level", func() string {
 		if table := to.Nodes()[0].engine.Table(); !ring.Allows(table, ring.Level3) {
 			return fmt.Sprintf("level %d", table.GetLevel())
@@ -408,7 +412,8 @@ func TestAbortPartialRestore(t *testing.T) {
 func TestBackupToFullDiskIsNotRetried(t *testing.T) {
 	t.Parallel()
 	l := startLocal(t, 1, testConfig(t))
-	dir, pauses := filepath.Join(t.TempDir(), "lost"), 0
+	dir := filepath.Join(t.TempDir(), "lost")
+	pauses := 0
 	o := NewOperator(Operator{Addrs: l.Addrs(), Say: func(format string, _ ...any) {
 		if strings.HasPrefix(format, "paused") {
 			pauses++

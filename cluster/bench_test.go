@@ -39,7 +39,8 @@ func dialThreeNodes(b *testing.B, cfg Config) *client.Client {
 }
 
 func startThreeNodes(b *testing.B, cfg Config) *Local {
-	cfg.Partitions, cfg.Dir = DefaultPartitions, b.TempDir()
+	cfg.Partitions = DefaultPartitions
+	cfg.Dir = b.TempDir()
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	l, err := StartLocal(b.Context(), 3, cfg)
 	if err != nil {
@@ -103,7 +104,8 @@ func BenchmarkWorkflows(b *testing.B) {
 	}
 	b.Run("http", func(b *testing.B) {
 		const callers = 256
-		addresses, web := startThreeNodes(b, stepsConfig(b)).Addrs(), &http.Transport{MaxIdleConnsPerHost: callers}
+		addresses := startThreeNodes(b, stepsConfig(b)).Addrs()
+		web := &http.Transport{MaxIdleConnsPerHost: callers}
 		defer web.CloseIdleConnections()
 		executeRuns(b, 3, callers, func(n int64) error {
 			url := fmt.Sprintf("http://%s/v1/workflows/steps/%d?wait=30s", addresses[int(n)%len(addresses)], n)

@@ -22,7 +22,8 @@ type (
 // A step's time is from the start of its task to the start of the next. Each figure is the median of 21 steps.
 func BenchmarkLongRun(b *testing.B) {
 	const steps, around = 10_000, 10
-	long, step := workflow.New[number, number]("long"), actors.NewTask[number, blob]("long", "Step")
+	long := workflow.New[number, number]("long")
+	step := actors.NewTask[number, blob]("long", "Step")
 	result := wrapperspb.Bytes(make([]byte, 50_000))
 	for i := range result.GetValue() {
 		result.Value[i] = byte(i * i >> 5)
@@ -62,7 +63,8 @@ func BenchmarkLongRun(b *testing.B) {
 // BenchmarkMap measures one map over 100,000 empty tasks, 1,000 at a time.
 func BenchmarkMap(b *testing.B) {
 	const items = 100_000
-	job, item := workflow.New[number, number]("job"), actors.NewTask[number, number]("job", "Item")
+	job := workflow.New[number, number]("job")
+	item := actors.NewTask[number, number]("job", "Item")
 	cfg := testConfig(b)
 	cfg.Behaviors = []*actors.Behavior{workflow.Define(job, func(r *workflow.Run, in number) (number, error) {
 		results, err := workflow.Map(r, "all", item, make([]number, in.GetValue()), workflow.Concurrency(1000))

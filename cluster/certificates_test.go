@@ -74,7 +74,8 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		owner := issue(t, ca, certs.NodeOwner, name)
 		cfg := testConfig(t)
-		cfg.Certificates, cfg.Expect, cfg.Dir = owner.source, 3, t.TempDir()
+		cfg.Certificates, cfg.Expect = owner.source, 3
+		cfg.Dir = t.TempDir()
 		if len(nodes) > 0 {
 			cfg.Join = []string{nodes[0].GossipAddr()}
 		}
@@ -82,7 +83,9 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 		if n.Name() != name {
 			t.Errorf("the node's name is %s, want %s, that of its certificate", n.Name(), name)
 		}
-		owners, nodes, configs = append(owners, owner), append(nodes, n), append(configs, cfg)
+		owners = append(owners, owner)
+		nodes = append(nodes, n)
+		configs = append(configs, cfg)
 	}
 	for _, n := range nodes {
 		await(t, n.Name()+" to be ready", n.Ready())

@@ -213,7 +213,8 @@ func TestWatchOutlivesMasters(t *testing.T) {
 		n   int64
 	}
 	got := make(chan heard, 1000)
-	begun, ended := make(chan struct{}), make(chan error, 1)
+	begun := make(chan struct{})
+	ended := make(chan error, 1)
 	go func() {
 		var last error
 		first := true
@@ -304,7 +305,8 @@ func TestWatchResumes(t *testing.T) {
 				if err := e.Decode(&said); err != nil {
 					t.Fatal(err)
 				}
-				got, at = append(got, said.GetValue()), e.Position
+				got = append(got, said.GetValue())
+				at = e.Position
 				break
 			}
 		}

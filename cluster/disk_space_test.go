@@ -55,7 +55,8 @@ func TestDisksFillUpAndSpaceReturns(t *testing.T) {
 	var disks [3]sizedDisk
 	for i := range disks {
 		cfg := testConfig(t)
-		cfg.Name, cfg.Expect = localName(i), len(disks)
+		cfg.Name = localName(i)
+		cfg.Expect = len(disks)
 		if i > 0 {
 			cfg.Join = []string{nodes[0].GossipAddr()}
 		}

@@ -35,7 +35,8 @@ func (w *walk) batchRoute(route string) {
 		w.t.Errorf("%s: %d results for %d calls", route, len(results), len(calls))
 	}
 	for _, r := range results {
-		c, want := calls[r.GetId()], "forbidden"
+		c := calls[r.GetId()]
+		want := "forbidden"
 		if c.GetKind() == "diary" && c.GetKey() == "alice" && strings.Contains(w.kinds, "diary") {
 			want = ""
 		}

@@ -93,7 +93,8 @@ func TestTicketsForSeveralActors(t *testing.T) {
 	scope := ticket.Ticket{
 		Kinds: []string{"cart", "diary"}, Keys: []string{"alice"}, KeyPrefixes: []string{"alice/"}, Methods: []string{"Read", "GetCart"},
 	}
-	alice, limited := s.issue("admin", scope), s.issue("backend", scope)
+	alice := s.issue("admin", scope)
+	limited := s.issue("backend", scope)
 	for _, key := range slices.Concat([]string{"alice", "alice/1", "alice/"}, othersKeys) {
 		want := map[bool]int{true: http.StatusOK, false: http.StatusForbidden}[key == "alice" || key == "alice/1"]
 		s.expect(alice, httpRequest("POST "+diaries+url.PathEscape(key)+"/Read", `""`), want, "")

@@ -128,7 +128,8 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 		return &messages.Call{Partition: ring.Partition("diary", key, partitions), Question: q, Query: true}
 	}
 	read := func() *messages.Call { return &messages.Call{Kind: "diary", Key: key, Method: "Read", Query: true} }
-	stale, live := read(), read()
+	stale := read()
+	live := read()
 	stale.MaxLagMs, live.Follow = 10_000, &messages.Follow{}
 	queries := []*messages.ActorQuery{{Kind: "diary", Key: "alice", Method: "Read"}, {Kind: "diary", Key: key, Method: "Read"}}
 	together := ask(&messages.Question{Question: &messages.Question_Together{Together: &messages.ReadTogether{Queries: queries}}})
@@ -201,7 +202,8 @@ func (w *walk) try(r siteRequest) int {
 
 func (w *walk) submit(c *messages.Call) messages.Code {
 	w.t.Helper()
-	request, replies := c.String(), make(chan *messages.Reply, 1)
+	request := c.String()
+	replies := make(chan *messages.Reply, 1)
 	w.link.Go(c, func(r *messages.Reply) { replies <- r })
 	reply := await(w.t, request, replies)
 	text, err := proto.Marshal(reply)
@@ -296,7 +298,8 @@ func (w *walk) linkRoute(route string) {
 }
 
 func (w *walk) debugRoute() {
-	request, response := httptest.NewRequest(http.MethodGet, "/debug/pprof/heap", nil), httptest.NewRecorder()
+	request := httptest.NewRequest(http.MethodGet, "/debug/pprof/heap", nil)
+	response := httptest.NewRecorder()
 	request.Header.Set("Authorization", "Bearer "+w.token)
 	w.Nodes()[0].server.Guarded(access.RouteDebug, http.NotFoundHandler()).ServeHTTP(response, request)
 	if response.Code != http.StatusForbidden {
@@ -348,7 +351,8 @@ func TestEndUsersOnEveryRoute(t *testing.T) {
 		{token: ticketFor("diary", "Write", "Read", "(delete)"), kinds: "diary"},
 		{token: ticketFor("cart", "AddItem", "GetCart"), kinds: "cart"},
 	} {
-		w.site, w.link = s, s.dial(w.token)
+		w.site = s
+		w.link = s.dial(w.token)
 		for _, rule := range access.Rules() {
 			if !w.route(rule.Route) {
 				t.Errorf("this test does not know the route %q; add it to closedPaths, or its requests to actorRequests or runRequests",

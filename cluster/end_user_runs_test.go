@@ -62,7 +62,7 @@ func (w *walk) runRoute(route string) {
 		status, text := w.do(w.token, r)
 		reached := status < http.StatusMultipleChoices || status == http.StatusUnprocessableEntity ||
 			strings.Contains(text, "failed_precondition")
-		if reached != strings.Contains(w.kinds, "review") || !reached && status != http.StatusForbidden {
+		if reached != strings.Contains(w.kinds, "review") || (!reached && status != http.StatusForbidden) {
 			w.t.Errorf("%s %q: status %d for her own run: %s", r.line, r.body, status, text)
 		}
 	}

@@ -113,9 +113,11 @@ func startSite(t *testing.T, nodes int, change func(*Config)) *site {
 		access.HashOf("backend"), access.TicketKeyOf("backend"), s.issuer.URL)
 	s.must(os.WriteFile(s.file, []byte(rules), 0o600))
 	cfg := testConfig(t)
-	cfg.AccessFile, cfg.Behaviors, cfg.APILimits.UserRate = s.file, []*actors.Behavior{
+	cfg.AccessFile = s.file
+	cfg.Behaviors = []*actors.Behavior{
 		shop.Cart(), shop.Product(), diary(), reviewBehavior(),
-	}, 1e6
+	}
+	cfg.APILimits.UserRate = 1e6
 	if change != nil {
 		change(&cfg)
 	}
@@ -222,7 +224,7 @@ func (r *siteResponse) next() string {
 			line, err := r.in.ReadString('\n')
 			// The first event may only set the time to reconnect.
 			event += line
-			if line == "\n" && strings.Count(event, "\n") > 2 || err != nil {
+			if (line == "\n" && strings.Count(event, "\n") > 2) || err != nil {
 				return event
 			}
 		}
@@ -247,7 +249,8 @@ func (s *site) do(token string, r siteRequest) (status int, text string) {
 	s.t.Helper()
 	response := s.open(token, r)
 	defer response.Body.Close()
-	status, text = response.StatusCode, response.next()
+	status = response.StatusCode
+	text = response.next()
 	for code, failed := range map[string]int{"permission_denied": 403, "unauthenticated": 401, "resource_exhausted": 429, "": 500} {
 		if strings.Contains(text, `{"error":{"code":"`+code) && (code != "" || status == http.StatusOK) {
 			status = failed

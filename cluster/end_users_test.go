@@ -126,7 +126,8 @@ func TestEndUsersGetOnlyWhatIsGranted(t *testing.T) {
 func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 	testkit.Slow(t)
 	s := startSite(t, 1, nil)
-	alice, bob := s.login("alice", nil), s.ticket("bob", "shared", 0)
+	alice := s.login("alice", nil)
+	bob := s.ticket("bob", "shared", 0)
 	write := func(key string) siteRequest {
 		return httpRequest("POST "+diaries+"shared/Write", `"x"`, "Idempotency-Key", key)
 	}
@@ -253,7 +254,8 @@ func TestLimitsOfEndUsers(t *testing.T) {
 	t.Run("streams", func(t *testing.T) {
 		s := startSite(t, 1, func(c *Config) { c.APILimits.UserStreams = 2 })
 		alice := s.login("alice", map[string]any{"groups": "members"})
-		link, first := s.dial(alice), s.open(alice, diaryStreams()[2])
+		link := s.dial(alice)
+		first := s.open(alice, diaryStreams()[2])
 		for _, r := range append(diaryStreams(), httpRequest("GET /v1/link", "", "Connection", "Upgrade", "Upgrade", wire.LinkProtocol)) {
 			s.expect(alice, r, http.StatusTooManyRequests, "--user-streams")
 			s.expect(alice, r, http.StatusTooManyRequests, "Retry-After")
@@ -323,8 +325,10 @@ func TestStreamsEndWithTheirCredentials(t *testing.T) {
 		},
 		{func() string { return issue("bob", 0) }, func() { _, err := access.Revoke(s.file, "admin"); s.reload(err) }, "was revoked"},
 	} {
-		token, ends := test.token(), make(chan string, 10)
-		link, requests := s.dial(token), diaryStreams()
+		token := test.token()
+		ends := make(chan string, 10)
+		link := s.dial(token)
+		requests := diaryStreams()
 		for _, r := range requests[:len(requests)-1] {
 			response := s.open(token, r)
 			go func() { ends <- response.rest() }()
@@ -372,7 +376,9 @@ func (l *lockedLog) Write(p []byte) (int, error) {
 
 func TestTicketsAreNeverRecorded(t *testing.T) {
 	testkit.Slow(t)
-	traces, log, dir := receiveTraces(t), &lockedLog{}, t.TempDir()
+	traces := receiveTraces(t)
+	log := &lockedLog{}
+	dir := t.TempDir()
 	s := startSite(t, 2, func(c *Config) {
 		c.Dir, c.TraceEndpoint, c.TraceSample, c.TraceKeys = dir, traces.server.URL, 1, true
 		c.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
@@ -415,7 +421,9 @@ func TestTicketsAreNeverRecorded(t *testing.T) {
 	defer log.Unlock()
 	traces.mu.Lock()
 	defer traces.mu.Unlock()
-	recorded["audit log"], recorded["log"], recorded["traces"] = string(audit), log.text.String(), fmt.Sprint(traces.spans)
+	recorded["audit log"] = string(audit)
+	recorded["log"] = log.text.String()
+	recorded["traces"] = fmt.Sprint(traces.spans)
 	if !strings.Contains(recorded["audit log"], "signature is wrong") || !strings.Contains(recorded["traces"], "Write") {
 		t.Fatalf("the requests were not recorded:\n%s\n%.500s", audit, recorded["traces"])
 	}

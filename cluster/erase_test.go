@@ -89,7 +89,9 @@ const marker = "m4rk3r-0f-3r4s3d"
 
 func startEraser(t *testing.T, nodes int, change func(*Config)) *eraser {
 	cfg := movesConfig(t)
-	cfg.Behaviors, cfg.Dir, cfg.Partitions, cfg.ReplaceAfter = []*actors.Behavior{people()}, t.TempDir(), 2, time.Hour
+	cfg.Behaviors = []*actors.Behavior{people()}
+	cfg.Dir = t.TempDir()
+	cfg.Partitions, cfg.ReplaceAfter = 2, time.Hour
 	cfg.ReplicaLimits.FlushTicks, cfg.ReplicaLimits.SnapshotAwayTicks, cfg.ReplicaLimits.KeptLogBytes = 2, 20, 1<<20
 	cfg.TaskHandover = -1 // the tasks never end by themselves
 	change(&cfg)
@@ -212,7 +214,8 @@ func (e *eraser) pendingSeconds(node *Node) string {
 func TestErasureLeavesNoTrace(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	e, ctx := startEraser(t, 3, func(*Config) {}), t.Context()
+	e := startEraser(t, 3, func(*Config) {})
+	ctx := t.Context()
 	client := e.Node("n1").Client()
 	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusInternalServerError)
@@ -304,7 +307,8 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 
 // restartAndKillN3 turns the log of n3 into tables and leaves n3 down. It checks that all kinds of files have the marker.
 func (e *eraser) restartAndKillN3() {
-	t, ctx := e.t, e.t.Context()
+	t := e.t
+	ctx := e.t.Context()
 	t.Helper()
 	e.must(e.Stop(ctx, "n3"))
 	e.must(e.Restart(ctx, "n3"))
@@ -350,9 +354,12 @@ func TestErasureFollowsSplitsAndMoves(t *testing.T) {
 			e.must(err)
 		}
 	}
-	first, cfg := e.Node("n1"), e.cfg
+	first := e.Node("n1")
+	cfg := e.cfg
 	splitAt(t, first, 2, 3, 4)
-	cfg.Name, cfg.Dir, cfg.Join = "n2", filepath.Join(cfg.Dir, "n2"), []string{first.GossipAddr()}
+	cfg.Name = "n2"
+	cfg.Dir = filepath.Join(cfg.Dir, "n2")
+	cfg.Join = []string{first.GossipAddr()}
 	second := startNode(t, cfg)
 	eventuallySettled(t, "two nodes", 1, first, second)
 	for _, key := range keys[1:] {

@@ -114,7 +114,8 @@ func failingActor(t *testing.T, n *Node, actor string) api.FailingActor {
 // committed state, and other actors of the partition run. After the time limit of the turn
 // the caller gets an error and the actor continues.
 func TestBlockingHandler(t *testing.T) {
-	release, blocked := make(chan struct{}), make(chan struct{}, 1)
+	release := make(chan struct{})
+	blocked := make(chan struct{}, 1)
 	defer close(release)
 	cfg := testConfig(t)
 	cfg.Partitions = 1

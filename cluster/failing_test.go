@@ -20,7 +20,8 @@ func TestOperatorHandlesFailingWork(t *testing.T) {
 	t.Parallel()
 	type text = *wrapperspb.StringValue
 	var fixed atomic.Bool
-	order, charge := actors.NewCommand[text, text]("order", "Place"), actors.NewCommand[text, text]("order", "Charge")
+	order := actors.NewCommand[text, text]("order", "Place")
+	charge := actors.NewCommand[text, text]("order", "Charge")
 	get := actors.NewQuery[text, text]("order", "Get")
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{actors.Define("order",

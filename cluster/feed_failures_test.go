@@ -46,7 +46,8 @@ func (s subscriber) restart(whileDown func() error) {
 
 func TestFeedSplitsBatchesThatAreTooLarge(t *testing.T) {
 	t.Parallel()
-	s, in := startSubscriber(t, nil), newFeedInbox(t)
+	s := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	in.refuse = func(events []*webhook.Event) int {
 		if len(events) > 1 {
 			return http.StatusRequestEntityTooLarge
@@ -64,7 +65,8 @@ func TestFeedSplitsBatchesThatAreTooLarge(t *testing.T) {
 func TestFeedNamesTheFailingActor(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	s, in := startSubscriber(t, nil), newFeedInbox(t)
+	s := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	in.refuse = func(events []*webhook.Event) int {
 		if slices.ContainsFunc(events, func(e *webhook.Event) bool { return e.Subject == "bad" }) {
 			return http.StatusInternalServerError
@@ -88,7 +90,8 @@ func TestFeedNamesTheFailingActor(t *testing.T) {
 
 func TestFeedContinuesAfterLostResponseAndRestart(t *testing.T) {
 	t.Parallel()
-	s, in := startSubscriber(t, nil), newFeedInbox(t)
+	s := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 	in.await("copy.started", "copy.ended")
 	in.loseResponse.Store(true)
@@ -107,7 +110,8 @@ func TestFeedCopiesAfterRollback(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			dir := filepath.Join(root, "n1")
-			s, in := startSubscriber(t, func(c *Config) { c.Dir = root }), newFeedInbox(t)
+			s := startSubscriber(t, func(c *Config) { c.Dir = root })
+			in := newFeedInbox(t)
 			s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 			in.await("copy.started", "copy.ended")
 			s.awaitFeed(0)
@@ -138,7 +142,9 @@ func TestFeedCopiesAfterRollback(t *testing.T) {
 
 func TestFeedStopsForAnotherSender(t *testing.T) {
 	t.Parallel()
-	first, second, in := startSubscriber(t, nil), startSubscriber(t, nil), newFeedInbox(t)
+	first := startSubscriber(t, nil)
+	second := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	for _, s := range []subscriber{first, second} {
 		s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 		in.await("copy.started", "copy.ended")
@@ -161,13 +167,16 @@ func TestFeedStopsForAnotherSender(t *testing.T) {
 func TestFeedCopiesResetPartition(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	cfg, in := vaultConfig(t), newFeedInbox(t)
-	cfg.Partitions, cfg.Replicas, cfg.JoinStable = 8, 1, movesConfig(t).JoinStable
+	cfg := vaultConfig(t)
+	in := newFeedInbox(t)
+	cfg.Partitions, cfg.Replicas = 8, 1
+	cfg.JoinStable = movesConfig(t).JoinStable
 	s := subscriber{startLocal(t, 3, cfg), t}
 	s.request(http.MethodPost, createChat, in.creation("account"), http.StatusOK)
 	s.awaitFeed(0)
 	// The victim has neither the ring owner nor the catalog.
-	nodes, table := s.Nodes(), s.Nodes()[0].members.Table()
+	nodes := s.Nodes()
+	table := s.Nodes()[0].members.Table()
 	victim := nodes[slices.IndexFunc(nodes, func(n *Node) bool { return slices.Min(ring.PartitionsOn(table, n.ID())) > 1 })]
 	if err := s.Kill(victim.Name()); err != nil {
 		t.Fatal(err)
@@ -193,7 +202,8 @@ func TestFeedCopiesResetPartition(t *testing.T) {
 
 func TestFeedRemovesFewDeliveredChanges(t *testing.T) {
 	t.Parallel()
-	s, in := startSubscriber(t, nil), newFeedInbox(t)
+	s := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 	in.await("copy.started", "copy.ended")
 	backlog := func() (n int) {

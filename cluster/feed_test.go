@@ -117,7 +117,8 @@ const createChat = delivery.Path + "/create?name=chat"
 
 func TestFeedCopiesAndFollows(t *testing.T) {
 	t.Parallel()
-	s, in := startSubscriber(t, nil), newFeedInbox(t)
+	s := startSubscriber(t, nil)
+	in := newFeedInbox(t)
 	s.post("old", "a")
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 	wholeCopy := []string{"copy.started", "state.put old", "entry.put old", "copy.ended"}
@@ -209,7 +210,8 @@ func TestFeedDeliversExpiry(t *testing.T) {
 		tx.State = m
 		return m, nil
 	}))
-	s, in := startSubscriber(t, func(c *Config) { c.Behaviors = append(c.Behaviors, notes) }), newFeedInbox(t)
+	s := startSubscriber(t, func(c *Config) { c.Behaviors = append(c.Behaviors, notes) })
+	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("note"), http.StatusOK)
 	in.await("copy.started", "copy.ended")
 	if _, err := write.Call(t.Context(), s.Nodes()[0].Client(), "a", wrapperspb.String("text")); err != nil {
@@ -243,7 +245,8 @@ func TestFeedRejectsBadRequests(t *testing.T) {
 func TestFeedForgetsErasedData(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	e, in := startEraser(t, 1, func(c *Config) { c.Partitions = 1 }), newFeedInbox(t)
+	e := startEraser(t, 1, func(c *Config) { c.Partitions = 1 })
+	in := newFeedInbox(t)
 	e.request(http.MethodPost, createChat, in.creation("person"), http.StatusOK, nil)
 	in.await("copy.started", "copy.ended")
 	const data = marker + "-data"
@@ -270,8 +273,10 @@ func TestFeedForgetsErasedData(t *testing.T) {
 func TestFeedCopiesAfterRecovery(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	cfg, in := testConfig(t), newFeedInbox(t)
-	cfg.Behaviors, cfg.Partitions = append(cfg.Behaviors, room.Behavior()), 1
+	cfg := testConfig(t)
+	in := newFeedInbox(t)
+	cfg.Behaviors = append(cfg.Behaviors, room.Behavior())
+	cfg.Partitions = 1
 	s := subscriber{startLocal(t, 3, cfg), t}
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 	in.await("copy.started", "copy.ended")

@@ -83,7 +83,8 @@ func (b *bitFlips) flip(node int) string {
 	if err != nil || info.Size() == 0 {
 		return ""
 	}
-	at, around := b.rng.Int64N(info.Size()), make([]byte, 32)
+	at := b.rng.Int64N(info.Size())
+	around := make([]byte, 32)
 	if n, _ := f.ReadAt(around, at); n == 0 {
 		return ""
 	}
@@ -118,7 +119,8 @@ func (b *bitFlips) damage() map[string]bool {
 
 // verdict returns the verdict of 'ringmaster status'. It must reflect the damage that was recorded throughout the call.
 func (b *bitFlips) verdict() string {
-	before, views := b.damage(), map[string]*api.Status{}
+	before := b.damage()
+	views := map[string]*api.Status{}
 	var last *api.Status
 	for _, n := range b.Nodes() {
 		last = statusOfNode(b.t, n)
@@ -161,8 +163,11 @@ func TestFlippedBitsAreRepaired(t *testing.T) {
 	if os.Getenv("LONG") != "" {
 		flips, keys = 100, 360
 	}
-	cfg, seed := testConfig(t), rand.Uint64()
-	cfg.Behaviors, cfg.Partitions, cfg.Dir = []*actors.Behavior{register.Behavior()}, 4, t.TempDir()
+	cfg := testConfig(t)
+	seed := rand.Uint64()
+	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
+	cfg.Partitions = 4
+	cfg.Dir = t.TempDir()
 	cfg.DiskCheckInterval, cfg.MemTableBytes, cfg.CacheBytes = time.Second, 1<<20, 1<<20
 	cfg.ReplicaLimits = replica.Limits{FlushTicks: 2, Activations: 4}
 	t.Logf("seed %d", seed)

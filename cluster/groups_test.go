@@ -48,7 +48,8 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
-	l, book := startLocal(t, 1, cfg), &receiptBook{}
+	l := startLocal(t, 1, cfg)
+	book := &receiptBook{}
 	n := l.Node("n1")
 	addToAll(t, n, book, 1)
 	splitAt(t, n, 4)
@@ -80,7 +81,8 @@ func TestRecoverReplicaFromBeforeSplit(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
-	l, book, v := startLocal(t, 3, cfg), &receiptBook{}, &vault{t: t}
+	l := startLocal(t, 3, cfg)
+	book, v := &receiptBook{}, &vault{t: t}
 	addToAll(t, l.Node("n1"), book, 1)
 	v.until("all replicas are complete", func() string { return lagging(l, t) })
 	if err := l.Stop(t.Context(), "n1"); err != nil {

@@ -150,7 +150,8 @@ func TestHandlerEndsWithTheNode(t *testing.T) {
 
 func TestStopWaitsForCallsOfTheHandler(t *testing.T) {
 	t.Parallel()
-	entered, release := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	release := make(chan struct{})
 	wait := actors.NewCommand[*emptypb.Empty, *emptypb.Empty]("gate", "Wait")
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{actors.Define("gate",
@@ -162,7 +163,8 @@ func TestStopWaitsForCallsOfTheHandler(t *testing.T) {
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	server := embed(t, n, nil)
-	answered, stopped := make(chan int, 1), make(chan error, 1)
+	answered := make(chan int, 1)
+	stopped := make(chan error, 1)
 	go func() {
 		w := httptest.NewRecorder()
 		n.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/actors/gate/a/Wait", strings.NewReader("{}")))
@@ -175,7 +177,8 @@ func TestStopWaitsForCallsOfTheHandler(t *testing.T) {
 		return status == http.StatusServiceUnavailable
 	})
 	close(release)
-	if status, err := await(t, "the answer", answered), await(t, "Stop", stopped); status != http.StatusOK || err != nil {
+	status := await(t, "the answer", answered)
+	if err := await(t, "Stop", stopped); status != http.StatusOK || err != nil {
 		t.Errorf("the pending call got status %d, and Stop returned %v", status, err)
 	}
 }
@@ -226,11 +229,15 @@ func TestHandlerKeepsAccessControl(t *testing.T) {
 
 	// The program's server also trusts a CA that the nodes do not.
 	wide := cfg.Certificates.Config().Clone()
-	wide.ClientAuth, wide.ClientCAs = tls.VerifyClientCertIfGiven, wide.ClientCAs.Clone()
+	wide.ClientAuth = tls.VerifyClientCertIfGiven
+	wide.ClientCAs = wide.ClientCAs.Clone()
 	wide.ClientCAs.AddCert(foreign.Certificate())
-	admin, outsider := clientWith(t, cfg, ca), clientWith(t, cfg, foreign)
-	plain, secure := embed(t, nodes[0], nil).URL, embed(t, nodes[0], wide).URL
-	openPlain, openSecure := embed(t, open, nil).URL, embed(t, open, wide).URL
+	admin := clientWith(t, cfg, ca)
+	outsider := clientWith(t, cfg, foreign)
+	plain := embed(t, nodes[0], nil).URL
+	secure := embed(t, nodes[0], wide).URL
+	openPlain := embed(t, open, nil).URL
+	openSecure := embed(t, open, wide).URL
 	const call, administer = "/actors/v1/actors/counter/a/Add", "/actors/v1/upgrade/finalize"
 	for _, test := range []struct {
 		about      string

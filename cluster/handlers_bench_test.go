@@ -67,7 +67,8 @@ func benchmarkHandlers(b *testing.B, took time.Duration, loopOnly bool) {
 	calm, other := newSlowKind("calm")
 	cfg := testConfig(b)
 	cfg.Behaviors = []*actors.Behavior{one, other}
-	cfg.Logger, cfg.loopOnly = slog.New(slog.DiscardHandler), loopOnly
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.loopOnly = loopOnly
 	l, err := StartLocal(b.Context(), 1, cfg)
 	if err != nil {
 		b.Fatal(err)
@@ -89,7 +90,8 @@ func benchmarkHandlers(b *testing.B, took time.Duration, loopOnly bool) {
 	var calls, cheap sync.WaitGroup
 	var left atomic.Int64
 	left.Store(int64(b.N))
-	queries, commands := make(chan []time.Duration, 1), make(chan []time.Duration, 1)
+	queries := make(chan []time.Duration, 1)
+	commands := make(chan []time.Duration, 1)
 	measure := func(into chan []time.Duration, call func(key string) error) {
 		cheap.Go(func() {
 			var all []time.Duration
@@ -143,7 +145,8 @@ func BenchmarkWaitingHandlers(b *testing.B) {
 	waiting, one := newSlowKind("waiting")
 	calm, other := newSlowKind("calm")
 	cfg := testConfig(b)
-	cfg.Behaviors, cfg.Logger = []*actors.Behavior{one, other}, slog.New(slog.DiscardHandler)
+	cfg.Behaviors = []*actors.Behavior{one, other}
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	l, err := StartLocal(b.Context(), 1, cfg)
 	if err != nil {
 		b.Fatal(err)

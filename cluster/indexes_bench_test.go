@@ -43,7 +43,8 @@ type indexBench struct {
 
 func startIndexBench(b *testing.B, partitions int, dir string) *indexBench {
 	x := &indexBench{b: b, cfg: testConfig(b)}
-	x.cfg.Partitions, x.cfg.Dir, x.cfg.Logger = partitions, dir, slog.New(slog.DiscardHandler)
+	x.cfg.Partitions, x.cfg.Dir = partitions, dir
+	x.cfg.Logger = slog.New(slog.DiscardHandler)
 	x.cfg.Behaviors = []*actors.Behavior{profile("normal"), profile("lookup", actors.Index("email"))}
 	var err error
 	x.Local, err = StartLocal(b.Context(), 3, x.cfg)
@@ -93,7 +94,8 @@ func BenchmarkIndexedWrites(b *testing.B) {
 	const callers, writes = 1024, 1024 * 5
 	x := startIndexBench(b, 3, b.TempDir())
 	round := func(kind string, visits int) float64 {
-		began, set := machine.CPUTime(), setProfile(kind)
+		began := machine.CPUTime()
+		set := setProfile(kind)
 		var running sync.WaitGroup
 		for caller := range callers {
 			c := x.Nodes()[caller%3].Client()

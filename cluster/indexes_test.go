@@ -54,7 +54,9 @@ func startProfiles(t *testing.T, nodes int, indexes ...actors.Option) *profiles 
 
 func startProfilesWith(t *testing.T, cfg Config, nodes int, indexes ...actors.Option) *profiles {
 	t.Helper()
-	cfg.Dir, cfg.Partitions, cfg.Behaviors = t.TempDir(), 6, []*actors.Behavior{profile("profile", indexes...)}
+	cfg.Dir = t.TempDir()
+	cfg.Partitions = 6
+	cfg.Behaviors = []*actors.Behavior{profile("profile", indexes...)}
 	// Builds take several steps, and nodes that were down need snapshots.
 	cfg.ReplicaLimits.ScanRows, cfg.ReplicaLimits.UnusedIndexTicks = 32, 20
 	cfg.ReplicaLimits.LogBytes, cfg.ReplicaLimits.LogBytesMax, cfg.ReplicaLimits.FlushBytes = 200, 400, 200

@@ -54,9 +54,11 @@ func reachable(t *testing.T, n *Node) int {
 func TestFaultsIsolateNode(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.AllowChaos, cfg.Logger = true, slog.New(slog.DiscardHandler)
+	cfg.AllowChaos = true
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	l := startLocal(t, 3, cfg)
-	lone, other := l.Node("n1"), l.Node("n2")
+	lone := l.Node("n1")
+	other := l.Node("n2")
 	mustCall(t, other, "a", "Add", `{"delta":1}`)
 	for _, n := range []*Node{lone, other, l.Node("n3")} {
 		body := `{"links":[{"to":"n1","drop":true}]}`
@@ -166,7 +168,8 @@ func TestInjectedFaultsMatchTheirFormat(t *testing.T) {
 		return list
 	}
 	for _, pair := range [][2]any{{InjectedFaults{}, faults.Set{}}, {LinkFault{}, faults.Link{}}} {
-		if public, read := fields(pair[0]), fields(pair[1]); !slices.Equal(public, read) {
+		public := fields(pair[0])
+		if read := fields(pair[1]); !slices.Equal(public, read) {
 			t.Errorf("%T has %q, but a node reads %q", pair[0], public, read)
 		}
 	}

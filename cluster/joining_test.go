@@ -14,7 +14,8 @@ func TestJoinOfClientPort(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	cfg := testConfig(t)
-	cfg.Expect, cfg.Join = 3, []string{server.Listener.Addr().String()}
+	cfg.Expect = 3
+	cfg.Join = []string{server.Listener.Addr().String()}
 	n := startNode(t, cfg)
 	waitFor(t, "the reason", func() bool {
 		s, err := n.status.Status(t.Context())

@@ -13,10 +13,12 @@ import (
 func TestIdempotencyKeyInBothSpellings(t *testing.T) {
 	t.Parallel()
 	l, remote := startFeed(t, 3)
-	ctx, five := within(t, patience), &pb.AddRequest{Delta: 5}
+	ctx := within(t, patience)
+	five := &pb.AddRequest{Delta: 5}
 	for actor, keys := range map[string][2]string{"a": {`k`, `"k"`}, "b": {`"k"`, `k`}} {
 		// An earlier release sends no alias.
-		first, replies := wire.KeyRequestID("feed", actor, keys[0]), make(chan *messages.Reply, 1)
+		first := wire.KeyRequestID("feed", actor, keys[0])
+		replies := make(chan *messages.Reply, 1)
 		remote.Go(&messages.Call{Kind: "feed", Key: actor, Method: "Say", Payload: []byte{8, 5}, Request: first, IdempotencyKey: true},
 			func(r *messages.Reply) { replies <- r })
 		if err := actors.FromReply(<-replies); err != nil {

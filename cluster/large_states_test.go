@@ -19,11 +19,14 @@ import (
 func TestLargeStatesSurvive(t *testing.T) {
 	testkit.Slow(t)
 	const keys = 24
-	ctx, book := t.Context(), &receiptBook{}
+	ctx := t.Context()
+	book := &receiptBook{}
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Partitions = []*actors.Behavior{register.Behavior()}, 2
+	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
+	cfg.Partitions = 2
 	empty := cfg
-	cfg.Dir, cfg.ReplicaLimits = t.TempDir(), replica.Limits{LogBytes: 100_000, LogBytesMax: 200_000, FlushTicks: 2}
+	cfg.Dir = t.TempDir()
+	cfg.ReplicaLimits = replica.Limits{LogBytes: 100_000, LogBytesMax: 200_000, FlushTicks: 2}
 	// An odd round changes only the end, which the log stores as a delta.
 	value := func(key, round int) string {
 		return strings.Repeat(fmt.Sprint(key, ".", round/2), 500*(key+1)) + fmt.Sprint(round)

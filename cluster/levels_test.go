@@ -17,7 +17,8 @@ import (
 // cluster keeps its feature level.
 func TestLevelNeverFalls(t *testing.T) {
 	t.Parallel()
-	cfg, first, old := movesConfig(t), uint32(ring.FirstLevel), uint32(0)
+	cfg := movesConfig(t)
+	first, old := uint32(ring.FirstLevel), uint32(0)
 	cfg.level = &first
 	l := startLocal(t, 3, cfg)
 	waitFor(t, "the level to rise", func() bool { return newest(l.Nodes()).GetLevel() == first })
@@ -44,19 +45,28 @@ func TestOldProgramDelaysMoves(t *testing.T) {
 	t.Parallel()
 	old, newer := uint32(0), uint32(ring.FirstLevel)
 	first := movesConfig(t)
-	first.Dir, first.Expect, first.Name, first.level = t.TempDir(), 3, "n1", &newer
+	first.Dir = t.TempDir()
+	first.Expect, first.Name, first.level = 3, "n1", &newer
 	a := startNode(t, first)
 	second := movesConfig(t)
-	second.Dir, second.Expect, second.Name, second.Join, second.level = t.TempDir(), 3, "n2", []string{a.GossipAddr()}, &newer
+	second.Dir = t.TempDir()
+	second.Expect, second.Name = 3, "n2"
+	second.Join = []string{a.GossipAddr()}
+	second.level = &newer
 	b := startNode(t, second)
 	third := movesConfig(t)
-	third.Dir, third.Expect, third.Name, third.Join, third.level = t.TempDir(), 3, "n3", []string{a.GossipAddr()}, &old
+	third.Dir = t.TempDir()
+	third.Expect, third.Name = 3, "n3"
+	third.Join = []string{a.GossipAddr()}
+	third.level = &old
 	c := startNode(t, third)
 	for _, n := range []*Node{a, b, c} {
 		await(t, n.Name()+" to be ready", n.Ready())
 	}
 	fourth := movesConfig(t)
-	fourth.Name, fourth.Join, fourth.level = "n4", []string{a.GossipAddr()}, &newer
+	fourth.Name = "n4"
+	fourth.Join = []string{a.GossipAddr()}
+	fourth.level = &newer
 	d := startNode(t, fourth)
 	waitFor(t, "n4 to be a member", func() bool { return ring.MemberByID(newest([]*Node{a, b}), d.ID()) != nil })
 	if got := countUp(t, d, "page"); got != 1 {
@@ -145,7 +155,8 @@ func TestUpgradeToLevel5(t *testing.T) {
 		restart(nil, "n1", "n3")
 		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level5 })
 		for _, n := range l.Nodes() {
-			if used, marked := n.engine.Table().GetLevel(), n.store.Identity().GetLevel(); used != old || marked > old {
+			used := n.engine.Table().GetLevel()
+			if marked := n.store.Identity().GetLevel(); used != old || marked > old {
 				t.Errorf("before finalizing, %s uses level %d and its store has level %d, want %d", n.Name(), used, marked, old)
 			}
 		}

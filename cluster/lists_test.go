@@ -90,7 +90,8 @@ func (p *profiles) listers() map[string]lister {
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	p.t.Cleanup(transport.CloseIdleConnections)
-	web, addr := &http.Client{Transport: transport}, p.Addrs()[0]
+	web := &http.Client{Transport: transport}
+	addr := p.Addrs()[0]
 	return map[string]lister{
 		"link": p.client.ListActors, "embedded": p.Nodes()[0].Client().ListActors,
 		"HTTP": httpLister(p.t, web, addr), "gRPC": grpcLister(web, addr),
@@ -121,7 +122,9 @@ func TestAllClientsListAlike(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	declared := actors.Index("country", "age")
-	p, world, rng := startProfiles(t, 1, declared), actorstest.New(t, profile("profile", declared)), rand.New(rand.NewPCG(1, 1))
+	p := startProfiles(t, 1, declared)
+	world := actorstest.New(t, profile("profile", declared))
+	rng := rand.New(rand.NewPCG(1, 1))
 	set := func(key string, state *userspb.User) {
 		for _, c := range []actors.Client{p.client, world} {
 			if _, err := setProfile("profile").Call(within(t, patience), c, key, state); err != nil {
@@ -150,7 +153,9 @@ func TestAllClientsListAlike(t *testing.T) {
 		{Where: "country in (AU, FR) and age in (1, 5, 7)"},
 	} {
 		for _, q.Descending = range []bool{false, true} {
-			q.Kind, q.Limit, q.States = "profile", 3+rng.IntN(25), rng.IntN(3) > 0
+			q.Kind = "profile"
+			q.Limit = 3 + rng.IntN(25)
+			q.States = rng.IntN(3) > 0
 			comparePages(t, world, listers, q)
 		}
 		q.States, q.CountOnly = false, true

@@ -137,7 +137,9 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 	cfg.Behaviors = []*actors.Behavior{signBehavior(&evaluations)}
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
-	url, web, link := "http://"+n.Addr()+"/v1/actors/sign/a/Show/live", plainHTTP(t), dialLive(t, n.Addr())
+	url := "http://" + n.Addr() + "/v1/actors/sign/a/Show/live"
+	web := plainHTTP(t)
+	link := dialLive(t, n.Addr())
 	var streams []func() string
 	for range 20 {
 		streams = append(streams, liveEvents(t, web, url), linkEvents(t, link))
@@ -174,9 +176,12 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	a, cfg := newAuthority(t), testConfig(t)
+	a := newAuthority(t)
+	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{signBehavior(new(atomic.Int64))}
-	cfg.APITLS, cfg.PeerTLS, cfg.AccessFile = a.node("n1"), a.node("n1"), filepath.Join(t.TempDir(), "access.yaml")
+	cfg.APITLS = a.node("n1")
+	cfg.PeerTLS = a.node("n1")
+	cfg.AccessFile = filepath.Join(t.TempDir(), "access.yaml")
 	cfg.Name, cfg.APITLS.ClientCAs = "n1", cfg.APITLS.RootCAs
 	if err := access.Create(cfg.AccessFile); err != nil {
 		t.Fatal(err)
@@ -198,7 +203,9 @@ func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 		t.Cleanup(transport.CloseIdleConnections)
 		return liveEvents(t, access.Client(transport, secrets[name]), "https://"+n.Addr()+"/v1/actors/sign/a/Show/live")
 	}
-	ann, bob, bobAgain := follow("ann", false), follow("bob", false), follow("bob", true)
+	ann := follow("ann", false)
+	bob := follow("bob", false)
+	bobAgain := follow("bob", true)
 	eve := linkEvents(t, dialLive(t, n.Addr(), client.WithTLS(secure.Clone()), client.WithToken(secrets["eve"])))
 	expectLive(t, `""`, ann, bob, bobAgain, eve)
 	for range 3 {
@@ -246,7 +253,9 @@ func TestLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
 	cfg.Behaviors = append(cfg.Behaviors, shop.Cart(), shop.Product())
 	l := startLocal(t, 3, cfg)
 	const rounds = 90
-	ctx, web, carts := within(t, 4*patience), plainHTTP(t), shoppb.NewCartActorClient(l.Node("n1").Client())
+	ctx := within(t, 4*patience)
+	web := plainHTTP(t)
+	carts := shoppb.NewCartActorClient(l.Node("n1").Client())
 	var followers sync.WaitGroup
 	defer followers.Wait()
 	for _, addresses := range [][]string{l.Addrs()[:1], l.Addrs()[1:]} {
@@ -263,7 +272,8 @@ func TestLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
 	}
 	expectLive(t, `"0"`, streams...)
 	for round := range rounds {
-		key, value := fmt.Sprintf("k%d", round%len(streams)), round/len(streams)+1
+		key := fmt.Sprintf("k%d", round%len(streams))
+		value := round/len(streams) + 1
 		waited := make(chan error, 1)
 		go func() { waited <- waitOverHTTP(ctx, web, l.Addrs()[0], key, value) }()
 		var err error
@@ -313,7 +323,8 @@ func TestLiveQueryThroughANodeWithoutTheKind(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	l, ctx := startLocal(t, 3, cfg), within(t, 3*patience)
+	l := startLocal(t, 3, cfg)
+	ctx := within(t, 3*patience)
 	if err := l.Stop(ctx, "n1"); err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,8 @@ import (
 // command to its reply, and to its value at a follower. Both have a Go client of their own, over TCP.
 func BenchmarkLiveQuery(b *testing.B) {
 	cfg := parcelConfig(b)
-	cfg.Dir, cfg.Logger = b.TempDir(), slog.New(slog.DiscardHandler)
+	cfg.Dir = b.TempDir()
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	l, err := StartLocal(b.Context(), 3, cfg)
 	if err != nil {
 		b.Fatal(err)
@@ -25,7 +26,9 @@ func BenchmarkLiveQuery(b *testing.B) {
 	if err := l.Ready(ctx); err != nil {
 		b.Fatal(err)
 	}
-	writer, follower, arrived := dialParcels(b, l.Addrs()), dialParcels(b, l.Addrs()), make(chan time.Time, 1)
+	writer := dialParcels(b, l.Addrs())
+	follower := dialParcels(b, l.Addrs())
+	arrived := make(chan time.Time, 1)
 	go func() {
 		for range parcelStatus.Live(b.Context(), follower, "a", nil) {
 			arrived <- time.Now()

@@ -58,7 +58,7 @@ func (w *walk) liveRoute() {
 	response := w.open(w.token, liveRequest(queries...))
 	defer response.Body.Close()
 	for i, e := range w.liveEvents(response, len(queries)) {
-		if own := i == 0 && strings.Contains(w.kinds, "diary"); own != (e.Reply != nil) || !own && e.Error.Code != "forbidden" {
+		if own := i == 0 && strings.Contains(w.kinds, "diary"); own != (e.Reply != nil) || (!own && e.Error.Code != "forbidden") {
 			w.t.Errorf("%s: %+v", queries[i], e)
 		}
 	}

@@ -123,7 +123,8 @@ func TestLiveQueryFollowsChanges(t *testing.T) {
 	await(t, "the node to be ready", n.Ready())
 	for key, c := range map[string]*client.Client{"local": n.Client(), "remote": dialParcels(t, []string{n.Addr()})} {
 		ctx := within(t, patience)
-		status, notes := pull(t, parcelStatus.Live(ctx, c, key, nil)), pull(t, parcelNotes.Live(ctx, c, key, nil))
+		status := pull(t, parcelStatus.Live(ctx, c, key, nil))
+		notes := pull(t, parcelNotes.Live(ctx, c, key, nil))
 		if _, err := status(); actors.RejectionOf(err).GetCode() != "not_shipped" {
 			t.Fatalf("%s: got %v, want the rejection", key, err)
 		}
@@ -238,7 +239,8 @@ func TestTenThousandLiveQueries(t *testing.T) {
 			"many":      func(i int64) (string, int64) { return fmt.Sprint(i), 0 },
 			"slow":      func(i int64) (string, int64) { return "", 2000 + i%slowFollowers },
 		} {
-			ctx, keys := within(t, 3*patience), map[string]bool{}
+			ctx := within(t, 3*patience)
+			keys := map[string]bool{}
 			var joined, done sync.WaitGroup
 			for i := range int64(followers) {
 				key, plus := target(i)
@@ -287,10 +289,12 @@ func TestNoWaitMissesItsEnd(t *testing.T) {
 	cfg := parcelConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
-	c, ctx := dialParcels(t, l.Addrs()), within(t, 15*patience)
+	c := dialParcels(t, l.Addrs())
+	ctx := within(t, 15*patience)
 
 	// Each failover allows a share of the rounds, and happens in the middle of it.
-	permits, share := make(chan struct{}, rounds), rounds/failovers+1
+	permits := make(chan struct{}, rounds)
+	share := rounds/failovers + 1
 	var finished atomic.Int64
 	var callersDone, followersDone sync.WaitGroup
 	for i := range callers {

@@ -87,14 +87,18 @@ func TestLostGroup(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := vaultConfig(t)
-	cfg.Partitions, cfg.Replicas, cfg.JoinStable = 8, 1, movesConfig(t).JoinStable
-	l, v := startLocal(t, 2, cfg), &vault{t: t}
-	left, victim := l.Node("n1"), l.Node("n2")
+	cfg.Partitions, cfg.Replicas = 8, 1
+	cfg.JoinStable = movesConfig(t).JoinStable
+	l := startLocal(t, 2, cfg)
+	v := &vault{t: t}
+	left := l.Node("n1")
+	victim := l.Node("n2")
 	if ring.PreferredMaster(left.members.Table(), ring.SystemPartition).GetNodeId() != left.ID() {
 		left, victim = victim, left
 	}
 	lost := ring.PartitionsOn(left.members.Table(), victim.ID())
-	kept, gone := accountIn(ring.PartitionsOn(left.members.Table(), left.ID())[1], cfg.Partitions), accountIn(lost[1], cfg.Partitions)
+	kept := accountIn(ring.PartitionsOn(left.members.Table(), left.ID())[1], cfg.Partitions)
+	gone := accountIn(lost[1], cfg.Partitions)
 	// exchange moves 9 from gone to kept, by sends in both directions.
 	exchange := func(n *Node, before int64) {
 		t.Helper()

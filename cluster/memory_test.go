@@ -27,7 +27,8 @@ func TestCallsSucceedWithLittleMemory(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Memory = []*actors.Behavior{register.Behavior()}, 256<<20
+	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
+	cfg.Memory = 256 << 20
 	cfg.ReplicaLimits.ActivationBytes, cfg.ReplicaLimits.UnwrittenBytes = 256<<10, 128<<10
 	cfg.APILimits.CallBytes, cfg.APILimits.CallTimeout = 1<<20, patience
 	n := startReady(t, cfg)

@@ -152,7 +152,8 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	cfg := testConfig(t)
-	cfg.Name, cfg.APITLS = "n1", ca.node("n1")
+	cfg.Name = "n1"
+	cfg.APITLS = ca.node("n1")
 	cfg.Behaviors = append(cfg.Behaviors, exportBehavior(nil), panickyBehavior())
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())

@@ -66,7 +66,8 @@ func (c *crew) settled(view *api.RebalanceView, nodes int) bool {
 // under way, and starts it again, until as many nodes as wanted have everything.
 func (c *crew) killUntilSettled(what string, nodes int) {
 	c.t.Helper()
-	began, before := time.Now(), c.killed
+	began := time.Now()
+	before := c.killed
 	for !c.settled(c.owner(), nodes) {
 		if time.Since(began) > 2*time.Minute {
 			c.t.Fatalf("%s: not settled after %v: %+v", what, time.Since(began), c.owner())
@@ -139,7 +140,8 @@ func TestKillsWhileNodesComeAndGo(t *testing.T) {
 	for i := range 3 {
 		c.ready(i + 1)
 	}
-	r, stop := &receipts{added: map[string]int64{}}, make(chan struct{})
+	r := &receipts{added: map[string]int64{}}
+	stop := make(chan struct{})
 	var writers sync.WaitGroup
 	for i := range 3 {
 		writers.Go(func() { r.write(i+1, stop) })

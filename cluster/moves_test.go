@@ -194,7 +194,9 @@ func TestThreeToFourToThree(t *testing.T) {
 	cfg := movesConfig(t)
 	l := startLocal(t, 3, cfg)
 	work := startTraffic(t, clientsOf(l.Nodes())...)
-	cfg.Name, cfg.Join, cfg.Expect = "n4", []string{l.Node("n1").GossipAddr()}, 0
+	cfg.Name = "n4"
+	cfg.Join = []string{l.Node("n1").GossipAddr()}
+	cfg.Expect = 0
 	fourth := startNode(t, cfg)
 	eventuallySettled(t, "four nodes", 3, append(l.Nodes(), fourth)...)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -248,7 +250,8 @@ func TestDeadNodeIsReplaced(t *testing.T) {
 func TestWipedNodeKeepsItsName(t *testing.T) {
 	testkit.Slow(t)
 	cfg := movesConfig(t)
-	cfg.Dir, cfg.ReplaceAfter = t.TempDir(), time.Hour
+	cfg.Dir = t.TempDir()
+	cfg.ReplaceAfter = time.Hour
 	l := startLocal(t, 3, cfg)
 	work := startTraffic(t, l.Node("n1").Client(), l.Node("n3").Client())
 	old := l.Node("n2")

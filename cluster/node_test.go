@@ -132,7 +132,8 @@ func TestOneNodeIsACluster(t *testing.T) {
 func TestRestartKeepsData(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Name = t.TempDir(), "ada"
+	cfg.Dir = t.TempDir()
+	cfg.Name = "ada"
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	mustCall(t, n, "page", "Add", `{"delta":7}`)

@@ -14,7 +14,8 @@ import (
 // A drain of the ring owner's node hands its role to another node.
 func TestQuestionsToTheRingOwnerOutlastItsTransfer(t *testing.T) {
 	l := startLocal(t, 3, Config{Partitions: 2})
-	ctx, nodes := within(t, time.Minute), l.Nodes()
+	ctx := within(t, time.Minute)
+	nodes := l.Nodes()
 	var asking sync.WaitGroup
 	var done atomic.Bool
 	defer asking.Wait()

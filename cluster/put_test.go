@@ -52,12 +52,14 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{
+	cfg.Dir = t.TempDir()
+	cfg.Behaviors = []*actors.Behavior{
 		feed(), aged(2, &atomic.Int64{}), profile("profile", actors.Index("age")), reviewBehavior(),
 	}
 	p := &profiles{Local: startLocal(t, 1, cfg), t: t, dir: cfg.Dir, ages: map[string]int{}}
 	p.client = dialParcels(t, p.Addrs())
-	c, ctx := p.client, within(t, patience)
+	c := p.client
+	ctx := within(t, patience)
 
 	for round := range 2 {
 		for i := range 12 {
@@ -195,7 +197,8 @@ func TestPutsTakeEffectTogether(t *testing.T) {
 	if _, err := putStep(t, c, messages.MethodPut, "counter/c", "", creatingBoth("b")); actors.CodeOf(err) != actors.CodeRejected {
 		t.Errorf("with an actor that exists: got %v, want a conflict", err)
 	}
-	nested, plain := creatingBoth("d"), creatingBoth("d")
+	nested := creatingBoth("d")
+	plain := creatingBoth("d")
 	nested.Together[0].Payload, _ = proto.Marshal(creatingBoth("e"))
 	plain.Together[0].Payload = nil
 	for name, step := range map[string]*messages.PutStep{"nested": nested, "no patch": plain, "twice": creatingBoth("c")} {
@@ -228,7 +231,8 @@ func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	link, step := s.dial("diarist"), creatingBoth("b")
+	link := s.dial("diarist")
+	step := creatingBoth("b")
 	step.Together[0].Kind = "cart"
 	if _, err := putStep(t, link, messages.MethodPut, "diary/a", "", step); actors.CodeOf(err) != actors.CodeForbidden {
 		t.Errorf("with another kind: got %v, want it to be forbidden", err)

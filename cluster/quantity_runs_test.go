@@ -66,7 +66,8 @@ func TestSleepingRuns(t *testing.T) {
 	// restart fills a new node, kills it and starts it again. It returns the heap after that.
 	restart := func(what string, fill, check func(n *Node)) uint64 {
 		cfg := testConfig(t)
-		cfg.Behaviors, cfg.Partitions, cfg.Dir = behaviors, DefaultPartitions, t.TempDir()
+		cfg.Behaviors, cfg.Partitions = behaviors, DefaultPartitions
+		cfg.Dir = t.TempDir()
 		cfg.Logger = slog.New(slog.DiscardHandler)
 		n := startReady(t, cfg)
 		fill(n)
@@ -76,7 +77,8 @@ func TestSleepingRuns(t *testing.T) {
 		began := time.Now()
 		n = startReady(t, cfg)
 		defer func() { _ = n.Kill() }() // its data is not needed again
-		took, heap := time.Since(began), settledHeap()
+		took := time.Since(began)
+		heap := settledHeap()
 		t.Logf("%d %s: ready %.2f s after a restart, with a heap of %d MiB", *sleepingRuns, what, took.Seconds(), heap>>20)
 		check(n)
 		return heap

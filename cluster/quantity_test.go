@@ -86,9 +86,12 @@ func TestQuantity(t *testing.T) {
 		t.Skip("writes many actors to disk")
 	}
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Partitions, cfg.Dir = papers(), DefaultPartitions, t.TempDir()
+	cfg.Behaviors = papers()
+	cfg.Partitions = DefaultPartitions
+	cfg.Dir = t.TempDir()
 	cfg.Logger = slog.New(slog.DiscardHandler)
-	empty, goroutines := settledHeap(), runtime.NumGoroutine()
+	empty := settledHeap()
+	goroutines := runtime.NumGoroutine()
 	reminders := *quantity / timersEach
 	fillNode(t, cfg, reminders)
 
@@ -101,7 +104,8 @@ func TestQuantity(t *testing.T) {
 	awaitRung(t, n, reminders)
 	t.Logf("all timers that were due had fired %.1f s after the start", time.Since(began).Seconds())
 
-	before, live := settledHeap(), min(*quantity, liveMax)
+	before := settledHeap()
+	live := min(*quantity, liveMax)
 	began = time.Now()
 	callAll(t, n, "paper", "Peek", live, manyCallers, &emptypb.Empty{})
 	after := settledHeap()
@@ -161,7 +165,8 @@ func callAll(t *testing.T, n *Node, kind, method string, count, callers int, req
 		t.Fatal(err)
 	}
 	var next, failed atomic.Int64
-	client, ended := n.Client(), make(chan struct{}, callers)
+	client := n.Client()
+	ended := make(chan struct{}, callers)
 	var call func()
 	call = func() {
 		i := next.Add(1)

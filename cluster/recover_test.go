@@ -108,7 +108,8 @@ func TestInterruptedRecoveryServesNoCall(t *testing.T) {
 	for _, lostReturn := range []bool{true, false} {
 		t.Run(fmt.Sprint("return=", lostReturn), func(t *testing.T) {
 			t.Parallel()
-			l, v := startLocal(t, 3, testConfig(t)), &vault{t: t}
+			l := startLocal(t, 3, testConfig(t))
+			v := &vault{t: t}
 			n1 := l.Node("n1")
 			countUp(t, n1, "before")
 			v.until("every copy has all", func() string { return lagging(l, t) })

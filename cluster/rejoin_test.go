@@ -53,7 +53,8 @@ func TestStaleDataStartsNewNode(t *testing.T) {
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
 	countUp(t, l.Node("n1"), "page")
-	dir, copied := filepath.Join(cfg.Dir, "n2"), filepath.Join(t.TempDir(), "copy")
+	dir := filepath.Join(cfg.Dir, "n2")
+	copied := filepath.Join(t.TempDir(), "copy")
 	if err := l.Stop(t.Context(), "n2"); err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +134,8 @@ func TestClusterRestart(t *testing.T) {
 func TestSingleNodeRestart(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.RejoinWait = t.TempDir(), 10*time.Minute
+	cfg.Dir = t.TempDir()
+	cfg.RejoinWait = 10 * time.Minute
 	for boot := range 3 {
 		n, err := Start(t.Context(), cfg)
 		if err != nil {
@@ -158,7 +160,8 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 	ada := startNode(t, first)
 	await(t, "the node to be ready", ada.Ready())
 	second := testConfig(t)
-	second.Name, second.Join = "ada", []string{ada.GossipAddr()}
+	second.Name = "ada"
+	second.Join = []string{ada.GossipAddr()}
 	other, err := Start(t.Context(), second)
 	if err == nil {
 		t.Cleanup(func() { _ = other.Kill() })
@@ -188,10 +191,12 @@ func TestBootstrapJoinsExistingCluster(t *testing.T) {
 	l := startLocal(t, 3, cfg)
 	countUp(t, l.Node("n1"), "page")
 	late := testConfig(t)
-	late.Name, late.Expect, late.Join = "late", 1, []string{l.Node("n1").GossipAddr()}
+	late.Name, late.Expect = "late", 1
+	late.Join = []string{l.Node("n1").GossipAddr()}
 	n := startNode(t, late)
 	waitFor(t, "the newcomer to belong to a cluster", func() bool { return n.store.ClusterID() != "" })
-	if got, want := n.store.ClusterID(), l.Node("n1").store.ClusterID(); got != want {
+	got := n.store.ClusterID()
+	if want := l.Node("n1").store.ClusterID(); got != want {
 		t.Fatalf("the newcomer belongs to cluster %s, want %s", got, want)
 	}
 	if got := countUp(t, n, "page"); got != 2 {
@@ -212,7 +217,9 @@ func TestNamesAndAddressesChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	moved := testConfig(t)
-	moved.Dir, moved.Name, moved.Join = filepath.Join(cfg.Dir, "n3"), "eve", []string{l.Node("n1").GossipAddr()}
+	moved.Dir = filepath.Join(cfg.Dir, "n3")
+	moved.Name = "eve"
+	moved.Join = []string{l.Node("n1").GossipAddr()}
 	n := startNode(t, moved)
 	await(t, "the renamed node to be ready", n.Ready())
 	if n.ID() != old.ID() || n.Name() != "eve" || n.PeerAddr() == old.PeerAddr() {
@@ -240,7 +247,9 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 	ada := startNode(t, first)
 	await(t, "the node to be ready", ada.Ready())
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Name, cfg.Join = t.TempDir(), "bob", []string{ada.GossipAddr()}
+	cfg.Dir = t.TempDir()
+	cfg.Name = "bob"
+	cfg.Join = []string{ada.GossipAddr()}
 	bob := startNode(t, cfg)
 	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.members.Table(), "bob") != nil })
 	if err := bob.Stop(t.Context()); err != nil {
@@ -286,7 +295,9 @@ func TestCopiedDirectoryIsRejected(t *testing.T) {
 	ada := startNode(t, first)
 	await(t, "the node to be ready", ada.Ready())
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Name, cfg.Join = t.TempDir(), "bob", []string{ada.GossipAddr()}
+	cfg.Dir = t.TempDir()
+	cfg.Name = "bob"
+	cfg.Join = []string{ada.GossipAddr()}
 	bob := startNode(t, cfg)
 	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.members.Table(), "bob") != nil })
 	if err := bob.Stop(t.Context()); err != nil {

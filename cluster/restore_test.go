@@ -70,9 +70,13 @@ func readRepartitioned(t *testing.T, path string, count uint32) *repartitioned {
 func repartitionVault(t *testing.T, path string) {
 	for _, count := range []int{3, 20} {
 		cfg := vaultConfig(t)
-		cfg.Partitions, cfg.Dir = count, t.TempDir()
-		to, v, in := startLocal(t, 1, cfg), &vault{t: t}, readRepartitioned(t, path, uint32(count))
-		n, id := to.Nodes()[0].operations(), in.Manifest().GetId()
+		cfg.Partitions = count
+		cfg.Dir = t.TempDir()
+		to := startLocal(t, 1, cfg)
+		v := &vault{t: t}
+		in := readRepartitioned(t, path, uint32(count))
+		n := to.Nodes()[0].operations()
+		id := in.Manifest().GetId()
 		change, err := n.Restoring(t.Context(), &messages.RestoreRequest{Backup: id})
 		if err != nil {
 			t.Fatal(err)
@@ -130,7 +134,9 @@ func TestRetriesAfterAMergeDoNotRun(t *testing.T) {
 		}, func(r *messages.Reply) { replies <- r })
 		return await(t, "a reply", replies).GetCode()
 	}
-	from, to, keys := start(2), start(1), map[uint64]string{}
+	from := start(2)
+	to := start(1)
+	keys := map[uint64]string{}
 	for i := 0; len(keys) < 2; i++ {
 		keys[ring.Partition("counter", account(i), 2)] = account(i)
 	}
@@ -170,8 +176,10 @@ func TestPausedRestoreOfWorkflows(t *testing.T) {
 	e.start("call", "sleep")
 	path := backupOf(t, e.Local)
 
-	c, cfg := &chores{t: t, attempts: make(chan string, 100)}, testConfig(t)
-	cfg.Behaviors, cfg.Partitions = []*actors.Behavior{c.desk(), c.workflow()}, 3
+	c := &chores{t: t, attempts: make(chan string, 100)}
+	cfg := testConfig(t)
+	cfg.Behaviors = []*actors.Behavior{c.desk(), c.workflow()}
+	cfg.Partitions = 3
 	c.Local = startLocal(t, 3, cfg)
 	if r, err := operatorOf(t, c.Local).Restore(t.Context(), RestoreConfig{Path: path, Paused: true}); err != nil ||
 		r.Tasks == 0 || len(r.Paused) != 3 {
@@ -219,7 +227,9 @@ func TestSubscriptionsInOtherPartitions(t *testing.T) {
 	start := func(partitions int) subscriber {
 		return startSubscriber(t, func(c *Config) { c.Partitions = partitions })
 	}
-	in, s, rooms := newInbox(t), start(4), strings.Fields("a b c d e f")
+	in := newInbox(t)
+	s := start(4)
+	rooms := strings.Fields("a b c d e f")
 	s.create(in, http.StatusOK)
 	in.refuse("bad")
 	s.post("bad", "pq")
@@ -235,7 +245,8 @@ func TestSubscriptionsInOtherPartitions(t *testing.T) {
 		s.post(room, "3")
 	}
 	s.await("the pause", func(v *delivery.Status) bool { return v.AllPaused && v.Delivered == 12 })
-	fewer, more := start(3), start(7)
+	fewer := start(3)
+	more := start(7)
 	if err := s.copyTo(fewer); err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,8 @@ func (a backupAdmin) serve(method, path, body string) *httptest.ResponseRecorder
 
 func (a backupAdmin) must(method, path, body string) *backups.View {
 	a.t.Helper()
-	w, v := a.serve(method, path, body), &backups.View{}
+	w := a.serve(method, path, body)
+	v := &backups.View{}
 	if w.Code != http.StatusOK || json.Unmarshal(w.Body.Bytes(), v) != nil {
 		a.t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
 	}

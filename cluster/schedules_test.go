@@ -62,7 +62,7 @@ func awaitRuns(t *testing.T, l *Local, releases ...string) {
 		for i, run := range runs.GetValues() {
 			var due int64
 			var release string
-			if _, err := fmt.Sscan(run.GetStringValue(), &due, &release); err != nil || i > 0 && due != last+int64(digestPeriod) {
+			if _, err := fmt.Sscan(run.GetStringValue(), &due, &release); err != nil || (i > 0 && due != last+int64(digestPeriod)) {
 				t.Fatalf("run %d is %v, %v after the one before: %v", i, run, time.Duration(due-last), err)
 			}
 			last = due
@@ -70,7 +70,8 @@ func awaitRuns(t *testing.T, l *Local, releases ...string) {
 				seen = append(seen, release)
 			}
 		}
-		if got, want := strings.Join(seen, " "), strings.Join(releases, " "); !strings.HasPrefix(want, got) {
+		got := strings.Join(seen, " ")
+		if want := strings.Join(releases, " "); !strings.HasPrefix(want, got) {
 			t.Fatalf("the runs are of the releases %q, want %q", got, want)
 		}
 		return len(seen) == len(releases) && last > since
@@ -101,7 +102,8 @@ func TestDeclaredSchedule(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{digestEvery(digestPeriod, "old")}
+	cfg.Dir = t.TempDir()
+	cfg.Behaviors = []*actors.Behavior{digestEvery(digestPeriod, "old")}
 	l := startLocal(t, 3, cfg)
 	awaitRuns(t, l, "old")
 	if _, err := digestRun.Call(within(t, patience), l.Node("n1").Client(), "main", nil); actors.CodeOf(err) != actors.CodeInvalid {
@@ -136,7 +138,9 @@ func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Behaviors, cfg.level = t.TempDir(), []*actors.Behavior{digest()}, new(uint32(ring.Level2))
+	cfg.Dir = t.TempDir()
+	cfg.Behaviors = []*actors.Behavior{digest()}
+	cfg.level = new(uint32(ring.Level2))
 	l := startLocal(t, 1, cfg)
 	if _, err := digestStart.Call(within(t, patience), l.Node("n1").Client(), "main", wrapperspb.String("called")); err != nil {
 		t.Fatal(err)
@@ -198,11 +202,13 @@ func TestRestoreWithDeclaredSchedules(t *testing.T) {
 		waitFor(t, "the schedule to start", func() bool { return strings.Contains(digestTimers(t, l), "~declared/Run") })
 		return l
 	}
-	original, restored := daily(), daily()
+	original = daily()
+	restored := daily()
 	if err := restore(restored, backUp(original)); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := digestTimers(t, restored), digestTimers(t, original); got != want {
+	got := digestTimers(t, restored)
+	if want := digestTimers(t, original); got != want {
 		t.Errorf("after the restore: %s; want %s", got, want)
 	}
 	backUp(restored) // its verification finds what is left of the first timer

@@ -36,7 +36,8 @@ func newAuthority(t *testing.T) *authority {
 
 func (a *authority) issue(template *x509.Certificate) (*ecdsa.PrivateKey, *x509.Certificate) {
 	a.t.Helper()
-	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	template.NotBefore = time.Now().Add(-time.Hour)
+	template.NotAfter = time.Now().Add(time.Hour)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		a.t.Fatal(err)
@@ -100,7 +101,8 @@ func TestSecuredNodesFormAClusterWithEachOtherOnly(t *testing.T) {
 	secured := func(name string, ca *authority) Config {
 		cfg := testConfig(t)
 		cfg.Name, cfg.Expect = name, 2
-		cfg.PeerTLS, cfg.APITLS = ca.node(name), ca.node(name)
+		cfg.PeerTLS = ca.node(name)
+		cfg.APITLS = ca.node(name)
 		cfg.GossipKeys = [][]byte{bytes.Repeat([]byte{7}, 32)}
 		return cfg
 	}
@@ -128,7 +130,7 @@ func TestSecuredNodesFormAClusterWithEachOtherOnly(t *testing.T) {
 	eve := startNode(t, stranger)
 	waitFor(t, "a node to reject the untrusted one", func() (refused bool) {
 		for _, p := range eve.links.Peers() {
-			refused = refused || p.Known && !p.Up && p.Err != nil && p.NodeID == ada.ID()
+			refused = refused || (p.Known && !p.Up && p.Err != nil && p.NodeID == ada.ID())
 		}
 		return refused
 	})

@@ -61,7 +61,9 @@ func TestSnapshotIsNotHeldInMemory(t *testing.T) {
 		t.Skip("writes a gigabyte to disk: make long")
 	}
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Partitions, cfg.Dir = []*actors.Behavior{counter.Behavior(), archives()}, 4, t.TempDir()
+	cfg.Behaviors = []*actors.Behavior{counter.Behavior(), archives()}
+	cfg.Partitions = 4
+	cfg.Dir = t.TempDir()
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	l := startLocal(t, 3, cfg)
 	if err := l.Kill("n3"); err != nil {

@@ -45,7 +45,8 @@ func start(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) {
 // never deletes it.
 func setAside(cfg Config, disk storage.FS, old *OldCopyError) (string, error) {
 	name := fmt.Sprintf("retired-%d-%s", old.Boot, time.Now().UTC().Format("20060102T150405.000Z"))
-	from, to := filepath.Join(cfg.Dir, storeDir), filepath.Join(cfg.Dir, name)
+	from := filepath.Join(cfg.Dir, storeDir)
+	to := filepath.Join(cfg.Dir, name)
 	if err := storage.SetAside(disk, from, to); err != nil {
 		return "", fmt.Errorf("%w; the data could not be set aside: %w", old, err)
 	}

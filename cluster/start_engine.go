@@ -28,13 +28,15 @@ import (
 // startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
 // the loop, the ticks and the events of links and gossip use must exist before those begin.
 func (p *parts) startEngine(o *opening) error {
-	loops, awake := []*loop.Loop{loop.New()}, make(chan struct{}, 1)
+	loops := []*loop.Loop{loop.New()}
+	awake := make(chan struct{}, 1)
 	for range p.self.GetLoops() {
 		loops = append(loops, loop.New())
 	}
 	p.workers = runner.NewWorkers(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
-	cfg, tasks := p.engineConfig(o, loops, awake), &taskClient{}
+	cfg := p.engineConfig(o, loops, awake)
+	tasks := &taskClient{}
 	cfg.TaskClient = tasks
 	cfg.TaskContext, p.cancelTasks = context.WithCancelCause(context.Background())
 	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, crashes.Config{
@@ -158,7 +160,9 @@ func (p *parts) tick(clocks *members.ClockMonitor) {
 	if p.members.Tick() {
 		p.keepName()
 	}
-	route, table, now := p.engine.Route(), p.engine.Table(), time.Now()
+	route := p.engine.Route()
+	table := p.engine.Table()
+	now := time.Now()
 	clocks.Tick(now, len(table.GetMembers()))
 	if p.history.Tick(route, table, now) {
 		p.feed.Changed()

@@ -20,7 +20,8 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	if err != nil {
 		return err
 	}
-	engine, operations := p.backend(), p.operations()
+	engine := p.backend()
+	operations := p.operations()
 	cfg := api.Config{
 		Engine: engine, Finalize: engine.Finalize, Operations: operations, Turns: operations.Turns, Routes: p.routes(o),
 		Forward: o.others.Transport, Limits: p.cfg.APILimits, Registry: registry, Logger: p.logger, Chaos: p.faults.Handler(),
@@ -46,7 +47,8 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	if err != nil {
 		return err
 	}
-	p.server, p.mounted = server, backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
+	p.server = server
+	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
 		share := trust.NewShare(p.trust, p.members.Others, p.logger)
 		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either

@@ -20,10 +20,16 @@ func TestFailedStartClosesEverything(t *testing.T) {
 	defer release()
 	address := func(i int) string { return "127.0.0.1:" + strconv.Itoa(first+i) }
 	good := testConfig(t)
-	good.Dir, good.EventListener = t.TempDir(), &EventListener{}
-	good.Listen, good.PeerListen, good.GossipListen = address(0), address(1), address(2)
+	good.Dir = t.TempDir()
+	good.EventListener = &EventListener{}
+	good.Listen = address(0)
+	good.PeerListen = address(1)
+	good.GossipListen = address(2)
 	for step, spoil := range map[string]func(*Config){
-		"access": func(c *Config) { c.APITLS, c.AccessFile = &tls.Config{}, filepath.Join(c.Dir, "missing.yaml") },
+		"access": func(c *Config) {
+			c.APITLS = &tls.Config{}
+			c.AccessFile = filepath.Join(c.Dir, "missing.yaml")
+		},
 		"links":  func(c *Config) { c.PeerListen = c.Listen },
 		"gossip": func(c *Config) { c.GossipListen = c.Listen },
 		"engine": func(c *Config) { c.Behaviors = slices.Repeat(c.Behaviors, 2) },

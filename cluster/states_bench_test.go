@@ -113,7 +113,8 @@ func benchmarkStructuredStates(b *testing.B, add, change func(*statepb.Inventory
 	var took, used [2]time.Duration
 	for b.Loop() {
 		for i, entries := range sizes {
-			began, before := time.Now(), machine.CPUTime()
+			began := time.Now()
+			before := machine.CPUTime()
 			load(increment, entries, calls, func(n int64) int64 { return (n + n/keys) % entries })
 			took[i] += time.Since(began)
 			used[i] += machine.CPUTime() - before
@@ -130,8 +131,10 @@ func benchmarkStructuredStates(b *testing.B, add, change func(*statepb.Inventory
 // dialOneNode starts a node with a disk, and returns a client.
 func dialOneNode(b *testing.B, behavior *actors.Behavior) *client.Client {
 	cfg := testConfig(b)
-	cfg.Behaviors, cfg.Logger = []*actors.Behavior{behavior}, slog.New(slog.DiscardHandler)
-	cfg.Partitions, cfg.Dir = DefaultPartitions, b.TempDir()
+	cfg.Behaviors = []*actors.Behavior{behavior}
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.Partitions = DefaultPartitions
+	cfg.Dir = b.TempDir()
 	l, err := StartLocal(b.Context(), 1, cfg)
 	if err != nil {
 		b.Fatal(err)

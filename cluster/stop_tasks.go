@@ -56,7 +56,8 @@ func (p *parts) runningTasks() (running uint64, names string, err error) {
 	var list []string
 	for _, c := range view.Counts {
 		if n := c.Running + c.Finishing; n > 0 {
-			running, list = running+n, append(list, c.Kind+"."+c.Name)
+			running += n
+			list = append(list, c.Kind+"."+c.Name)
 		}
 	}
 	return running, strings.Join(list, ","), nil

@@ -43,7 +43,8 @@ func exportBehavior(release <-chan struct{}) *actors.Behavior {
 func startExport(t *testing.T, release <-chan struct{}) *Node {
 	t.Helper()
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.TaskHandover = []*actors.Behavior{exportBehavior(release)}, time.Hour
+	cfg.Behaviors = []*actors.Behavior{exportBehavior(release)}
+	cfg.TaskHandover = time.Hour
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	if _, err := exportStart.Call(t.Context(), n.Client(), "a", &emptypb.Empty{}); err != nil {
@@ -94,8 +95,12 @@ func TestClosingNodeInterruptsItsTasks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ended, started, interrupted, cfg := make(chan string, 2), make(chan struct{}), make(chan error, 1), testConfig(t)
-			cfg.Dir, cfg.Name = t.TempDir(), "n1"
+			ended := make(chan string, 2)
+			started := make(chan struct{})
+			interrupted := make(chan error, 1)
+			cfg := testConfig(t)
+			cfg.Dir = t.TempDir()
+			cfg.Name = "n1"
 			cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(ctx context.Context) error {
 				task := actors.RunningTask(ctx)
 				if task.Attempt > 1 {
@@ -129,7 +134,8 @@ func TestClosingNodeInterruptsItsTasks(t *testing.T) {
 
 func TestKillEndsTheWaitForTasks(t *testing.T) {
 	t.Parallel()
-	n, stopped := startExport(t, nil), make(chan struct{})
+	n := startExport(t, nil)
+	stopped := make(chan struct{})
 	revision := n.history.Revision()
 	go func() {
 		defer close(stopped)

@@ -59,7 +59,7 @@ func TestStoppedSubscriptionsRaiseAlerts(t *testing.T) {
 				return false
 			}
 			i := slices.IndexFunc(got.Alerts, func(a api.Alert) bool { return strings.HasPrefix(a.Name, "subscription_") })
-			return i < 0 && name == "" || i >= 0 && got.Alerts[i].Name == name
+			return (i < 0 && name == "") || (i >= 0 && got.Alerts[i].Name == name)
 		})
 	}
 	post("first")

@@ -86,7 +86,8 @@ type subscriber struct {
 
 func startSubscriber(t *testing.T, change func(*Config)) subscriber {
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Partitions = append(cfg.Behaviors, room.Behavior()), 1
+	cfg.Behaviors = append(cfg.Behaviors, room.Behavior())
+	cfg.Partitions = 1
 	cfg.ReplicaLimits.FlushTicks, cfg.ReplicaLimits.SnapshotChunkBytes = 1, 200
 	if change != nil {
 		change(&cfg)
@@ -173,7 +174,8 @@ func (s subscriber) restored() subscriber {
 
 func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 	t.Parallel()
-	in, s := newInbox(t), startSubscriber(t, nil)
+	in := newInbox(t)
+	s := startSubscriber(t, nil)
 	s.post("good", "0") // before the subscription
 	s.create(in, http.StatusOK)
 	in.refuse("bad")
@@ -211,7 +213,8 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 func TestRestoredSubscriptionContinues(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	in, s := newInbox(t), startSubscriber(t, nil)
+	in := newInbox(t)
+	s := startSubscriber(t, nil)
 	s.create(in, http.StatusOK)
 	in.refuse("bad")
 	s.post("bad", "q")
@@ -237,7 +240,8 @@ func TestRestoredSubscriptionContinues(t *testing.T) {
 
 func TestExpiredEventsAreReported(t *testing.T) {
 	t.Parallel()
-	in, s := newInbox(t), startSubscriber(t, func(c *Config) { c.ReplicaLimits.EventsKept = 3 })
+	in := newInbox(t)
+	s := startSubscriber(t, func(c *Config) { c.ReplicaLimits.EventsKept = 3 })
 	s.create(in, http.StatusOK)
 	s.pause()
 	s.post("hall", "abcd")
@@ -256,7 +260,8 @@ func TestExpiredEventsAreReported(t *testing.T) {
 
 func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
 	t.Parallel()
-	in, s := newInbox(t), startSubscriber(t, nil)
+	in := newInbox(t)
+	s := startSubscriber(t, nil)
 	old := startSubscriber(t, func(c *Config) { c.level = new(uint32(ring.FirstLevel)) })
 	if got := old.create(in, http.StatusUnprocessableEntity); !strings.Contains(got, "upgrade finalize") {
 		t.Errorf("create: %s", got)
@@ -269,7 +274,8 @@ func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
 
 func TestSubscriptionRoutes(t *testing.T) {
 	t.Parallel()
-	in, s := newInbox(t), startSubscriber(t, nil)
+	in := newInbox(t)
+	s := startSubscriber(t, nil)
 	shown := s.create(in, http.StatusOK) + s.create(in, http.StatusUnprocessableEntity)
 	for _, path := range []string{delivery.Path, delivery.Path + "/show?name=Chat", "/v1/audit"} {
 		shown += s.request(http.MethodGet, path, "", http.StatusOK)
@@ -280,7 +286,7 @@ func TestSubscriptionRoutes(t *testing.T) {
 	}
 	s.request(http.MethodGet, "/v1/actors/"+actors.SubscriptionKind+"/"+subscription.CatalogKey, "", http.StatusNotFound)
 	for route := range s.Nodes()[0].delivery.Routes() {
-		if rule, _ := access.RuleOf(route); rule.Needs != access.Admin || strings.HasPrefix(route, "POST") && rule.Action == "" {
+		if rule, _ := access.RuleOf(route); rule.Needs != access.Admin || (strings.HasPrefix(route, "POST") && rule.Action == "") {
 			t.Errorf("%s has the rule %+v", route, rule)
 		}
 	}

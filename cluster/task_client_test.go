@@ -76,8 +76,11 @@ func wantErrand(t *testing.T, n *Node, c actors.Command[*emptypb.Empty, *emptypb
 // A task needs no credentials where clients do, and has no more rights over internal commands.
 func TestTaskClientUnderAccessControl(t *testing.T) {
 	t.Parallel()
-	ended, cfg := make(chan string, 1), testConfig(t)
-	cfg.Name, cfg.APITLS, cfg.AccessFile = "n1", newAuthority(t).node("n1"), filepath.Join(t.TempDir(), "access.yaml")
+	ended := make(chan string, 1)
+	cfg := testConfig(t)
+	cfg.Name = "n1"
+	cfg.APITLS = newAuthority(t).node("n1")
+	cfg.AccessFile = filepath.Join(t.TempDir(), "access.yaml")
 	cfg.PeerTLS, cfg.APITLS.ClientCAs = cfg.APITLS, cfg.APITLS.RootCAs
 	if err := access.Create(cfg.AccessFile); err != nil {
 		t.Fatal(err)
@@ -103,7 +106,10 @@ func TestTaskClientUnderAccessControl(t *testing.T) {
 // A task that finishes on a stopping node can still call actors.
 func TestTaskClientOnAStoppingNode(t *testing.T) {
 	testkit.Slow(t)
-	ended, started, moved, cfg := make(chan string, 1), make(chan struct{}, 2), make(chan struct{}), testConfig(t)
+	ended := make(chan string, 1)
+	started := make(chan struct{}, 2)
+	moved := make(chan struct{})
+	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(ctx context.Context) error {
 		started <- struct{}{}
 		select {
@@ -140,7 +146,8 @@ func TestTaskClientOnAStoppingNode(t *testing.T) {
 // Before level 3, handlers get the errors of tasks, but nothing new is stored.
 func TestFailuresBeforeLevel3(t *testing.T) {
 	t.Parallel()
-	ended, cfg := make(chan string, 1), testConfig(t)
+	ended := make(chan string, 1)
+	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.Level2))
 	cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(ctx context.Context) error {
 		if found, _ := actors.LastReport(ctx, &emptypb.Empty{}); found {
@@ -160,7 +167,8 @@ func TestFailuresBeforeLevel3(t *testing.T) {
 
 func TestTaskPanicIsLoggedWithItsStack(t *testing.T) {
 	t.Parallel()
-	ended, cfg := make(chan string, 1), testConfig(t)
+	ended := make(chan string, 1)
+	cfg := testConfig(t)
 	path := filepath.Join(t.TempDir(), "log")
 	file, err := os.Create(path)
 	if err != nil {

@@ -19,7 +19,8 @@ type nesting = *wrapperspb.Int32Value
 // The outer tasks take all slots of their name, and wait for runs that need a task of the same name.
 func TestTasksThatWaitForTasksFinish(t *testing.T) {
 	t.Parallel()
-	flow, task := workflow.New[nesting, nesting]("nest"), actors.NewTask[nesting, nesting]("nest", "Inner")
+	flow := workflow.New[nesting, nesting]("nest")
+	task := actors.NewTask[nesting, nesting]("nest", "Inner")
 	cfg := testConfig(t)
 	cfg.Works = 4
 	cfg.Behaviors = append(cfg.Behaviors, workflow.Define(flow,
@@ -52,7 +53,8 @@ func TestTasksThatWaitForTasksFinish(t *testing.T) {
 func TestStatusNamesStuckTasks(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	flow, task := workflow.New[nesting, nesting]("hang"), actors.NewTask[nesting, nesting]("hang", "Forever")
+	flow := workflow.New[nesting, nesting]("hang")
+	task := actors.NewTask[nesting, nesting]("hang", "Forever")
 	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, workflow.Define(flow,
 		func(r *workflow.Run, in nesting) (nesting, error) { return workflow.Task(r, "hang", task, in).Get() },

@@ -65,9 +65,11 @@ func TestTasksFinishOnARemovedNode(t *testing.T) {
 	testkit.Slow(t)
 	const tasks, resultBytes = 24, 1 << 20
 	var reports sync.Map
-	finish, cfg := make(chan struct{}), movesConfig(t)
+	finish := make(chan struct{})
+	cfg := movesConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, renderBehavior(actors.TaskPolicy{}, func(ctx context.Context, _ renderText) (renderText, error) {
-		pace, sent := time.NewTicker(50*time.Millisecond), ""
+		pace := time.NewTicker(50 * time.Millisecond)
+		sent := ""
 		defer pace.Stop()
 		for i := 0; ; i++ {
 			if err := actors.Report(ctx, wrapperspb.String(fmt.Sprint(i))); err != nil {
@@ -90,7 +92,9 @@ func TestTasksFinishOnARemovedNode(t *testing.T) {
 	}
 	var others []*Node
 	for _, name := range []string{"n2", "n3", "n4"} {
-		cfg.Name, cfg.Join, cfg.Expect = name, []string{first.GossipAddr()}, 0
+		cfg.Name = name
+		cfg.Join = []string{first.GossipAddr()}
+		cfg.Expect = 0
 		others = append(others, startNode(t, cfg))
 	}
 	eventuallySettled(t, "four nodes", 3, append(others, first)...)
@@ -118,10 +122,12 @@ func TestTasksFinishOnARemovedNode(t *testing.T) {
 // A restored task keeps its ID, its attempts, its failures and its checkpoint.
 func TestRestoredTaskResumes(t *testing.T) {
 	testkit.Slow(t)
-	ids, cfg := make(chan string, 8), testConfig(t)
+	ids := make(chan string, 8)
+	cfg := testConfig(t)
 	policy := actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}
 	cfg.Behaviors = []*actors.Behavior{renderBehavior(policy, func(ctx context.Context, _ renderText) (renderText, error) {
-		task, last := actors.RunningTask(ctx), &wrapperspb.StringValue{}
+		task := actors.RunningTask(ctx)
+		last := &wrapperspb.StringValue{}
 		ids <- task.ID
 		if _, err := actors.LastReport(ctx, last); err != nil {
 			return nil, err

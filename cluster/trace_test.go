@@ -132,7 +132,8 @@ func parcel(done chan<- string) *actors.Behavior {
 func keyMasteredBy(t *testing.T, n *Node, kind string) string {
 	t.Helper()
 	for i := range 1000 {
-		key, route := fmt.Sprintf("k%d", i), n.engine.Route()
+		key := fmt.Sprintf("k%d", i)
+		route := n.engine.Route()
 		if route.GetMasters()[ring.Partition(kind, key, route.GetPartitionCount())] == n.ID() {
 			return key
 		}
@@ -144,7 +145,8 @@ func keyMasteredBy(t *testing.T, n *Node, kind string) string {
 // settledMasters reports whether each partition has its preferred master, and the cluster may
 // store traces.
 func settledMasters(n *Node) bool {
-	table, masters := n.engine.Table(), n.engine.Route().GetMasters()
+	table := n.engine.Table()
+	masters := n.engine.Route().GetMasters()
 	return ring.Allows(table, ring.Level2) && !slices.ContainsFunc(table.GetAssignments(), func(a *messages.Assignment) bool {
 		return masters[a.GetPartition()] != a.GetReplicas()[0].GetNodeId()
 	})
@@ -154,15 +156,18 @@ func settledMasters(n *Node) bool {
 // task.
 func TestTraceOfARequest(t *testing.T) {
 	defer noLeaks(t)()
-	traces, done := receiveTraces(t), make(chan string, 3)
+	traces := receiveTraces(t)
+	done := make(chan string, 3)
 	defer traces.server.Close()
 	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, parcel(done))
 	cfg.TraceEndpoint, cfg.TraceSample = traces.server.URL, -1
 	l := startLocal(t, 2, cfg)
-	n1, n2 := l.Nodes()[0], l.Nodes()[1]
+	n1 := l.Nodes()[0]
+	n2 := l.Nodes()[1]
 	waitFor(t, "feature level 2 and the preferred masters", func() bool { return settledMasters(n1) && settledMasters(n2) })
-	key, other := keyMasteredBy(t, n2, "parcel"), keyMasteredBy(t, n1, "parcel")
+	key := keyMasteredBy(t, n2, "parcel")
+	other := keyMasteredBy(t, n1, "parcel")
 
 	tracer, err := tracing.Start(t.Context(),
 		tracing.Config{Endpoint: traces.server.URL, Sample: 1, Name: "client", Logger: slog.New(slog.DiscardHandler)})

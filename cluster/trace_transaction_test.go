@@ -20,7 +20,8 @@ func TestTraceOfATransaction(t *testing.T) {
 	type tx = *actors.Tx[*emptypb.Empty]
 	swap := actors.NewCommand[*wrapperspb.BoolValue, *emptypb.Empty]("trader", "Swap")
 	take := actors.NewCommand[*wrapperspb.BoolValue, *emptypb.Empty]("trader", "Take")
-	traces, cfg := receiveTraces(t), testConfig(t)
+	traces := receiveTraces(t)
+	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, actors.Define("trader",
 		actors.On(swap, func(tx tx, fail *wrapperspb.BoolValue) (*emptypb.Empty, error) {
 			take.Send(tx, "second", wrapperspb.Bool(false), actors.Atomic())
@@ -36,7 +37,8 @@ func TestTraceOfATransaction(t *testing.T) {
 	))
 	cfg.TraceEndpoint, cfg.TraceSample = traces.server.URL, 1
 	l := startLocal(t, 2, cfg)
-	n1, n2 := l.Nodes()[0], l.Nodes()[1]
+	n1 := l.Nodes()[0]
+	n2 := l.Nodes()[1]
 	settled := func(n *Node) bool { return settledMasters(n) && ring.Finalized(n.engine.Table()) >= ring.Level4 }
 	waitFor(t, "feature level 4 and the preferred masters", func() bool { return settled(n1) && settled(n2) })
 	for _, fail := range []bool{false, true} {

@@ -149,7 +149,9 @@ func TestTraceOfAWorkflow(t *testing.T) {
 	testkit.Slow(t)
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 3, traces)
-	untraced, id, in := l.Nodes()[0].Client(), keyMasteredBy(t, l.Nodes()[1], "trip"), wrapperspb.String(tripSecret)
+	untraced := l.Nodes()[0].Client()
+	id := keyMasteredBy(t, l.Nodes()[1], "trip")
+	in := wrapperspb.String(tripSecret)
 	if _, err := trip.Start(within(t, patience), traced, id, in); err != nil {
 		t.Fatal(err)
 	}

@@ -88,11 +88,14 @@ func tallyKeys(n int) (keys []string) {
 func TestTransactionsAsInMemory(t *testing.T) {
 	t.Parallel()
 	s := startSite(t, 3, func(c *Config) { c.Behaviors = append(c.Behaviors, tallies()...) })
-	link, memory, keys := s.dial("admin"), actorstest.New(t, tallies()...), tallyKeys(actors.TogetherQueriesMax)
+	link := s.dial("admin")
+	memory := actorstest.New(t, tallies()...)
+	keys := tallyKeys(actors.TogetherQueriesMax)
 	ctx := within(t, patience)
 	same := func(want string, do func(c actors.Client) (any, error)) {
 		t.Helper()
-		got, inMemory := fmt.Sprintln(do(link)), fmt.Sprintln(do(memory))
+		got := fmt.Sprintln(do(link))
+		inMemory := fmt.Sprintln(do(memory))
 		if got != inMemory || !strings.Contains(got, want) {
 			t.Errorf("want %q\ncluster:    %sactorstest: %s", want, got, inMemory)
 		}
@@ -153,7 +156,8 @@ func TestTransactionsAsInMemory(t *testing.T) {
 	same("0 0 0 0 1 0", counts)
 
 	same("2 rejected (no): not now", func(c actors.Client) (any, error) {
-		answers, rejects := tallyGet.Of("k0", nil), tallyGet.Of("k0", wrapperspb.String("reject"))
+		answers := tallyGet.Of("k0", nil)
+		rejects := tallyGet.Of("k0", wrapperspb.String("reject"))
 		err := actors.ReadTogether(ctx, c, rejects, answers)
 		return answers.Reply.GetValue(), err
 	})
@@ -172,7 +176,9 @@ const togetherRPC = "/ringmaster.batch.BatchService/ReadTogether"
 func TestReadTogetherInEveryProtocol(t *testing.T) {
 	t.Parallel()
 	s := startSite(t, 3, func(c *Config) { c.Behaviors = append(c.Behaviors, bank.Behavior()) })
-	ctx, link, keys := within(t, patience), s.dial("admin"), tallyKeys(4)
+	ctx := within(t, patience)
+	link := s.dial("admin")
+	keys := tallyKeys(4)
 	request, queries := &batchpb.ReadTogetherRequest{}, []string(nil)
 	for _, key := range keys {
 		_, err := bank.Open.Call(ctx, link, key, &bankpb.OpenRequest{Deposit: 100})
@@ -229,7 +235,8 @@ func TestReadTogetherInEveryProtocol(t *testing.T) {
 	}
 	for more := true; more; more = paying.Load() > 0 {
 		for name, read := range readers {
-			funds, total := read(), int64(0)
+			funds := read()
+			total := int64(0)
 			for _, f := range funds {
 				total += f.GetBalance()
 			}
@@ -250,7 +257,8 @@ func TestReadTogetherChecksEachQuery(t *testing.T) {
 	query := func(key, method, more string) string {
 		return fmt.Sprintf(`{"kind":"diary","key":%q,"method":%q,"request":""%s}`, key, method, more)
 	}
-	alice, own := s.login("alice", nil), query("alice", "Read", "")
+	alice := s.login("alice", nil)
+	own := query("alice", "Read", "")
 	for _, test := range []struct {
 		token, query string
 		status       int
@@ -306,7 +314,10 @@ func TestTransactionsNeedLevel4(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	level := uint32(ring.Level3)
-	s := startSite(t, 3, func(c *Config) { c.Behaviors, c.level = append(c.Behaviors, tallies()...), &level })
+	s := startSite(t, 3, func(c *Config) {
+		c.Behaviors = append(c.Behaviors, tallies()...)
+		c.level = &level
+	})
 	s.expect("admin", httpRequest("POST /v1/actors/tally/a/Run", `"b"`), http.StatusInternalServerError, protocol.NeedFinalizedUpgrade)
 	s.expect("admin", httpRequest("POST /v1/actors/tally/a/Get", `""`), http.StatusOK, `"0"`)
 	_, err := tallyGet.CallTogether(within(t, patience), s.dial("admin"), []string{"a", "b"}, nil)

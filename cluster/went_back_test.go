@@ -30,7 +30,8 @@ type virtualMachine struct {
 
 func startVirtualMachine(t *testing.T, disk string) *virtualMachine {
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Partitions, cfg.Behaviors = disk, 1, append(cfg.Behaviors, room.Behavior())
+	cfg.Dir, cfg.Partitions = disk, 1
+	cfg.Behaviors = append(cfg.Behaviors, room.Behavior())
 	return &virtualMachine{startLocal(t, 1, cfg), t, disk, filepath.Join(t.TempDir(), "snapshot")}
 }
 
@@ -88,7 +89,8 @@ func TestArchiveAfterADiskWentBack(t *testing.T) {
 	for _, tokens := range []bool{true, false} {
 		t.Run(fmt.Sprint("tokens=", tokens), func(t *testing.T) {
 			t.Parallel()
-			m, location := startVirtualMachine(t, t.TempDir()), t.TempDir()
+			m := startVirtualMachine(t, t.TempDir())
+			location := t.TempDir()
 			m.admin().good(m.admin().set(location, everySecond+`,"keep":1`))
 			countUp(t, m.Node("n1"), "common")
 			m.takeSnapshot()
@@ -116,7 +118,8 @@ func TestArchiveAfterADiskWentBack(t *testing.T) {
 func TestCloneLeavesTheLocationAlone(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	m, location := startVirtualMachine(t, t.TempDir()), t.TempDir()
+	m := startVirtualMachine(t, t.TempDir())
+	location := t.TempDir()
 	m.admin().set(location, everySecond+`,"keep":1`)
 	first := m.admin().caughtUp()
 	m.takeSnapshot()
@@ -145,7 +148,8 @@ func TestCloneLeavesTheLocationAlone(t *testing.T) {
 func TestCloneOfAStoppedOriginalKeepsItsBackups(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	m, location := startVirtualMachine(t, t.TempDir()), t.TempDir()
+	m := startVirtualMachine(t, t.TempDir())
+	location := t.TempDir()
 	if _, err := machine.Created(m.disk); err != nil {
 		t.Skip("the file system does not record when a directory was created:", err)
 	}
@@ -206,7 +210,8 @@ func TestWatchLearnsThatADiskWentBack(t *testing.T) {
 	m.rollBack()
 	post(40)
 	for _, when := range []string{"after the rollback", "after a further restart"} {
-		if kept, lost := next(common), next(abandoned); kept.Gap || !lost.Gap {
+		kept := next(common)
+		if lost := next(abandoned); kept.Gap || !lost.Gap {
 			t.Errorf("%s, a common position gets %+v, and an abandoned one %+v; want a gap only for the second", when, kept, lost)
 		}
 		m.whileStopped(func() error { return nil })

@@ -228,7 +228,7 @@ func TestPermissionsForRuns(t *testing.T) {
 	} {
 		for _, token := range []string{"viewer", "support", "operator", "starter", "neighbor"} {
 			status, text := s.do(token, httpRequest(strings.Replace(test.line, " ", " "+reviews, 1), ""))
-			if allowed := strings.Contains(test.allowed, token); allowed != (status < 300) || !allowed && status != 403 ||
+			if allowed := strings.Contains(test.allowed, token); allowed != (status < 300) || (!allowed && status != 403) ||
 				strings.Contains(text, secretText) != (token == test.seeCause) {
 				t.Errorf("%s as %s: %d %s", test.line, token, status, text)
 			}

@@ -75,8 +75,10 @@ func (e *chores) workflow() *actors.Behavior {
 }
 
 func startChores(t *testing.T, level *uint32) *chores {
-	e, cfg := &chores{t: t, attempts: make(chan string, 100)}, testConfig(t)
-	cfg.Behaviors, cfg.level = []*actors.Behavior{e.desk(), e.workflow()}, level
+	e := &chores{t: t, attempts: make(chan string, 100)}
+	cfg := testConfig(t)
+	cfg.Behaviors = []*actors.Behavior{e.desk(), e.workflow()}
+	cfg.level = level
 	e.Local = startLocal(t, 1, cfg)
 	return e
 }
@@ -157,7 +159,8 @@ func TestRunsOutliveAProgramWithoutTheirWorkflow(t *testing.T) {
 
 // repair does what the manual says about discarded work.
 func (e *chores) repair() {
-	ctx, c := within(e.t, patience), e.client()
+	ctx := within(e.t, patience)
+	c := e.client()
 	e.must(chore.Retry(ctx, c, "task", &runpb.RetryRequest{Step: "work"}))
 	if info, _ := chore.Status(ctx, c, "sleep"); info.GetSteps() == 1 {
 		e.must(chore.Retry(ctx, c, "sleep", nil))
@@ -202,7 +205,8 @@ func TestWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
 func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	e, path := startChores(t, nil), filepath.Join(t.TempDir(), "backup")
+	e := startChores(t, nil)
+	path := filepath.Join(t.TempDir(), "backup")
 	e.start("task")
 	id := await(t, "the first attempt", e.attempts)
 	e.start("call", "sleep")
@@ -215,7 +219,8 @@ func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 	restored.must(operatorOf(t, restored.Local).Restore(t.Context(), RestoreConfig{Path: path}))
 	restored.start("later")
 	e.must(chore.Retry(within(t, patience), e.client(), "task", &runpb.RetryRequest{Step: "work"}))
-	if a, b := e.result("task"), restored.result("task"); a != id || b != id {
+	a := e.result("task")
+	if b := restored.result("task"); a != id || b != id {
 		t.Errorf("the task %s has ended as %s, and in the restored cluster as %s", id, a, b)
 	}
 	if restored.result("call") != "call" || restored.result("later") == e.result("later") {
@@ -226,7 +231,8 @@ func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 		timeline, _ = chore.Timeline(within(t, patience), e.client(), "sleep")
 		return len(timeline.GetSteps()) == 2
 	})
-	if a, b := timeline.GetSteps()[1].GetId(), restored.result("sleep"); a != b {
+	a = timeline.GetSteps()[1].GetId()
+	if b := restored.result("sleep"); a != b {
 		t.Errorf("the step after the sleep has the ID %s, and in the restored cluster %s", a, b)
 	}
 }
@@ -263,7 +269,8 @@ func TestRoundsAndRetriesReuseALabel(t *testing.T) {
 func TestForceEndsARunWhoseFunctionHangs(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	cfg, release := testConfig(t), make(chan struct{})
+	cfg := testConfig(t)
+	release := make(chan struct{})
 	defer close(release)
 	cfg.Behaviors = []*actors.Behavior{workflow.Define(chore, func(r *workflow.Run, in choreText) (choreText, error) {
 		workflow.Task(r, "work", choreWork, in, workflow.UndoTask(choreWork, in)).Get()

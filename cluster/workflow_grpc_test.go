@@ -72,7 +72,8 @@ func (c runClient) expect(ctx context.Context, method string, request proto.Mess
 
 func TestWorkflowsOverGRPC(t *testing.T) {
 	testkit.Slow(t)
-	c, ctx := startRunClient(t), within(t, 2*patience)
+	c := startRunClient(t)
+	ctx := within(t, 2*patience)
 	if info := c.expect(ctx, "StartRun", c.start("a", "quick", time.Minute),
 		"completed"); !proto.Equal(info.GetResult(), c.pack(wrapperspb.String("fine"))) {
 		t.Errorf("the result: %v", info)

@@ -55,7 +55,8 @@ func (e *eraser) awaitRetrying(filter string) {
 func TestErasedRunLeavesNoItems(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	e, ctx := startMailings(t), t.Context()
+	e := startMailings(t)
+	ctx := t.Context()
 	client := e.Node("n1").Client()
 	wantNoTrace := func(run string) {
 		e.awaitPending()
@@ -85,7 +86,8 @@ func TestErasedRunLeavesNoItems(t *testing.T) {
 
 func TestMapShowsItsItemsButNotItsWorkers(t *testing.T) {
 	t.Parallel()
-	e, ctx := startMailings(t), t.Context()
+	e := startMailings(t)
+	ctx := t.Context()
 	client := e.Node("n1").Client()
 	for _, id := range []string{"a", "b"} {
 		info, err := mailing.Start(ctx, client, id, wrapperspb.String("!"))

@@ -67,7 +67,9 @@ func TestProgressInAllProtocols(t *testing.T) {
 	for report, err := range narrator.Progress(within(t, patience), client, "a", 0) {
 		s.must(err)
 		count++
-		word, event, message := fmt.Sprintf(`"word%d"`, count), events.next(), rpc.next()
+		word := fmt.Sprintf(`"word%d"`, count)
+		event := events.next()
+		message := rpc.next()
 		if report.GetNumber() != uint64(count) || !strings.Contains(event, fmt.Sprintf("id: %d\n", count)) ||
 			!strings.Contains(event, word) || !strings.Contains(message, word) {
 			t.Errorf("report %d is %v, the event %q, and the message %q", count, report, event, message)
@@ -78,7 +80,8 @@ func TestProgressInAllProtocols(t *testing.T) {
 			close(words)
 		}
 	}
-	if end, rpcEnd := events.rest(), rpc.next(); count != 3 || end != "event: done\ndata: {}\n\n" || rpcEnd != "{}" {
+	end := events.rest()
+	if rpcEnd := rpc.next(); count != 3 || end != "event: done\ndata: {}\n\n" || rpcEnd != "{}" {
 		t.Errorf("after %d reports, the events end with %q, and the RPC with %q", count, end, rpcEnd)
 	}
 	s.expect(user, httpRequest(at+"/progress?after=0&last=1", "", "Last-Event-ID", "1"), http.StatusOK, "id: 2\n")
@@ -142,7 +145,8 @@ func TestLargestTimelinePagePassesAllProtocols(t *testing.T) {
 		}
 		conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 		s.must(err)
-		ctx, page := metadata.AppendToOutgoingContext(within(t, patience), "authorization", "Bearer admin"), &runpb.Timeline{}
+		ctx := metadata.AppendToOutgoingContext(within(t, patience), "authorization", "Bearer admin")
+		page := &runpb.Timeline{}
 		request := &runpb.GetTimelineRequest{Kind: "narrator", Id: "a"}
 		if err := conn.Invoke(ctx, workflowService+"GetTimeline", request,
 			page, grpc.MaxCallRecvMsgSize(11<<20)); proto.Size(page) < least {

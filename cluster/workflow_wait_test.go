@@ -25,7 +25,8 @@ func TestWaitSeesEachWayInWhichARunStops(t *testing.T) {
 		return in, nil
 	}, workflow.Accept(order))}
 	e := &chores{t: t, Local: startLocal(t, 1, cfg)}
-	ctx, client := within(t, patience), e.client()
+	ctx := within(t, patience)
+	client := e.client()
 	signal := func(id string) { e.must(order.Call(ctx, client, id, wrapperspb.String(id))) }
 	for want, stop := range map[string]func(id string){
 		workflow.StatusCompleted: signal,

@@ -46,8 +46,12 @@ func (s *writeSteps) take() map[string][]time.Time {
 // BenchmarkWriteSteps shows where the write of a lone caller spends its time: the median of each
 // step, on three nodes with disks.
 func BenchmarkWriteSteps(b *testing.B) {
-	cfg, steps := testConfig(b), &writeSteps{}
-	cfg.Partitions, cfg.Dir, cfg.Logger, cfg.observe = DefaultPartitions, b.TempDir(), slog.New(slog.DiscardHandler), steps.observe
+	cfg := testConfig(b)
+	steps := &writeSteps{}
+	cfg.Partitions = DefaultPartitions
+	cfg.Dir = b.TempDir()
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.observe = steps.observe
 	l, err := StartLocal(b.Context(), 3, cfg)
 	if err != nil {
 		b.Fatal(err)
@@ -68,7 +72,8 @@ func BenchmarkWriteSteps(b *testing.B) {
 		if _, err := counter.Add.Call(b.Context(), c, "k", &counterpb.AddRequest{Delta: 1}); err != nil {
 			b.Fatal(err)
 		}
-		ended, at := time.Now(), steps.take()
+		ended := time.Now()
+		at := steps.take()
 		if len(at[replica.EventDurable]) < 2 || len(at[replica.EventCommit]) != 1 {
 			continue // the master changed
 		}

@@ -19,7 +19,8 @@ func TestRepairsRejectMistypedFlags(t *testing.T) {
 	s.set("idle", 100)
 	since := s.archive()
 	s.discount("ann", "deleted")
-	bad, undo := s.export(), "actor undo invoice --method Discount --yes --since "+since
+	bad := s.export()
+	undo := "actor undo invoice --method Discount --yes --since " + since
 	restore := "actor restore invoice --yes --at " + since
 
 	s.expect(undo+" --until 2999-01-01 --dry-run", 0, "warning: --until 2999-01-01 is in the future")

@@ -109,7 +109,8 @@ func TestInterruptedRestoreSplitsNothing(t *testing.T) {
 		b.pay(i, i+1, i+1)
 	}
 	b.expect("actor delete account/21 --yes", 0)
-	paid, restore := b.accounts(), b.restore+" --delete-new"
+	paid := b.accounts()
+	restore := b.restore + " --delete-new"
 	b.expect(restore+" --dry-run", 0, "^would delete account/20: not in the backup$",
 		": would replace 20, would delete 1, unchanged 1; transactions: would undo 21;")
 	out := b.expect(restore, 0, "^deleted account/20: not in the backup$", ": replaced 20, deleted 1, unchanged 1; transactions: undid 21$")

@@ -31,7 +31,8 @@ var (
 func invoices(options ...actors.Option) *actors.Behavior {
 	return actors.Define("invoice", append(options, actors.Index("cents"),
 		actors.On(setInvoice, func(tx *actors.Tx[*orderspb.Purchase], m *orderspb.Purchase) (*orderspb.Purchase, error) {
-			tx.State.Cents, tx.State.Customer = m.GetCents(), m.GetCustomer()
+			tx.State.Cents = m.GetCents()
+			tx.State.Customer = m.GetCustomer()
 			invoiceNotes.Put(tx, "set", &orderspb.Purchase{Cents: m.GetCents()})
 			return nil, nil
 		}),
@@ -62,7 +63,9 @@ func openInvoiceShop(t *testing.T) *invoiceShop {
 // openShop is openInvoiceShop for any behaviors.
 func openShop(t *testing.T, nodes int, cfg cluster.Config) *invoiceShop {
 	s := &invoiceShop{location: t.TempDir()}
-	cfg.Listen, cfg.Dir, cfg.Logger = "127.0.0.1:0", cmp.Or(cfg.Dir, t.TempDir()), slog.New(slog.DiscardHandler)
+	cfg.Listen = "127.0.0.1:0"
+	cfg.Dir = cmp.Or(cfg.Dir, t.TempDir())
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	var err error
 	s.local, err = cluster.StartLocal(t.Context(), nodes, cfg)
 	if err != nil {
@@ -141,11 +144,13 @@ func TestUndoOfABadRelease(t *testing.T) {
 	s.set("deleted", 13)
 	s.archive()
 	s.discount("earlier")
-	good, since := s.export(), time.Now().UTC().Format(time.RFC3339Nano)
+	good := s.export()
+	since := time.Now().UTC().Format(time.RFC3339Nano)
 	s.discount("again", "damaged", "damaged", "deleted", "erased", "new")
 	s.set("again", 500)
 	s.expect("actor erase invoice/erased --yes --no-wait", 0)
-	bad, undo := s.export(), "actor undo invoice --method Discount --since "+since
+	bad := s.export()
+	undo := "actor undo invoice --method Discount --since " + since
 
 	s.expect(undo+" --yes", cmd.ExitUsage, "--until is missing")
 	listed := s.expect(undo, cmd.ExitUsage, "^would skip invoice/again: changed again by Set at ",
@@ -199,7 +204,8 @@ func TestRestoreOfActorsAtATime(t *testing.T) {
 	s.set("erased", 100)
 	s.archive()
 	s.set("damaged", 101)
-	good, at := s.export(), time.Now().UTC().Format(time.RFC3339Nano)
+	good := s.export()
+	at := time.Now().UTC().Format(time.RFC3339Nano)
 	s.discount("damaged", "new")
 	s.expect("actor erase invoice/erased --yes --no-wait", 0)
 	bad := s.export()
@@ -240,7 +246,8 @@ func TestUndoSpansAChangeOfKeys(t *testing.T) {
 	}
 	s.set("a", 100)
 	oldKey := newKey()
-	good, since := s.export(), s.archive()
+	good := s.export()
+	since := s.archive()
 	s.discount("a")
 	key := newKey()
 	s.await("a base backup for the new key alone", func() bool {

@@ -193,7 +193,8 @@ func TestUndoWhilePlayersPay(t *testing.T) {
 	code, out := g.runUntil(advice[1], "undid transaction", func(func()) { play(5, 15) })
 	stop()
 
-	undone, left := strings.Count(out, "undid transaction ["), strings.Count(out, "skipped transaction [")
+	undone := strings.Count(out, "undid transaction [")
+	left := strings.Count(out, "skipped transaction [")
 	if code != cmd.ExitFailed || undone == 0 || undone+left != 3*wallets {
 		t.Fatalf("exit code %d, with %d undone and %d skipped of %d payments:\n%s", code, undone, left, 3*wallets, out)
 	}
@@ -236,7 +237,8 @@ func TestUndoSurvivesAFailover(t *testing.T) {
 	for i := range 2 * wallets {
 		g.transfer(i%wallets, (i+1)%wallets)
 	}
-	undo, victim := "actor undo coins --yes"+payPeriod(since), g.local.Names()[1]
+	undo := "actor undo coins --yes" + payPeriod(since)
+	victim := g.local.Names()[1]
 	_, first := g.runUntil(undo, "undid transaction [coins/9 ", func(interrupt func()) { interrupt() })
 	code, second := g.runUntil(undo, "undid transaction [coins/3 ", func(func()) {
 		if err := g.local.Kill(victim); err != nil {
@@ -259,7 +261,8 @@ func TestUndoLimitsItsMemory(t *testing.T) {
 	for i := range 10 {
 		g.transfer(i, i^1)
 	}
-	bad, undo := g.numbers(), "actor undo coins --yes --memory "
+	bad := g.numbers()
+	undo := "actor undo coins --yes --memory "
 	for _, flags := range []string{"1KiB", "30KiB", "1KiB --split-transactions"} {
 		g.expect(undo+flags+payPeriod(since), cmd.ExitCheck, "of memory, so nothing was changed")
 	}

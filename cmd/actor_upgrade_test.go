@@ -41,7 +41,8 @@ func upgradeBelow(age int32) actors.Option {
 func TestActorUpgrade(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	dir, o := t.TempDir(), &operator{t: t}
+	dir := t.TempDir()
+	o := &operator{t: t}
 	var l *cluster.Local
 	deploy := func(b *actors.Behavior) {
 		var err error

@@ -69,7 +69,8 @@ func (s *invoiceShop) pay() (paid *atomic.Int64, stop func()) {
 		callers.Go(func() {
 			c := s.local.Nodes()[i%len(s.local.Nodes())].Client()
 			for n := 0; ctx.Err() == nil; n++ {
-				from, command := rand.IntN(purseCount), pursePay
+				from := rand.IntN(purseCount)
+				command := pursePay
 				if n%3 == 0 {
 					command = billOrder
 				}
@@ -115,7 +116,8 @@ func (s *invoiceShop) balances(kind, source string) map[string]int {
 // wholeBalances returns the purses of a source, and checks that its tills are equal to them.
 func (s *invoiceShop) wholeBalances(source string) map[string]int {
 	s.t.Helper()
-	purses, tills := s.balances("purse", source), s.balances("till", source)
+	purses := s.balances("purse", source)
+	tills := s.balances("till", source)
 	if !maps.Equal(purses, tills) {
 		s.t.Errorf("export %s: the purses are %v, but the tills %v", source, purses, tills)
 	}
@@ -145,7 +147,8 @@ func TestBackupsHaveWholeTransactions(t *testing.T) {
 	s.expect("backup schedule run", 0) // a base backup with prepared turns
 	var sources []string
 	for len(sources) < 2*rounds {
-		path, at := filepath.Join(t.TempDir(), "backup"), time.Now().UTC().Format(time.RFC3339Nano)
+		path := filepath.Join(t.TempDir(), "backup")
+		at := time.Now().UTC().Format(time.RFC3339Nano)
 		s.expect("backup create "+path, 0)
 		if strings.Contains(withoutCluster(t, "backup verify "+path), "prepared turn") {
 			sources = append(sources, path, s.location+" --at "+at)
@@ -182,8 +185,10 @@ func TestErasureRemovesAPreparedTurn(t *testing.T) {
 	t.Parallel()
 	const marker = "m4rk3r-0f-3r4s3d"
 	keep := actors.NewCommand[*wrapperspb.StringValue, *emptypb.Empty]("safe", "Keep")
-	arrived, proceed := make(chan struct{}), make(chan struct{})
-	arrive, release := sync.OnceFunc(func() { close(arrived) }), sync.OnceFunc(func() { close(proceed) })
+	arrived := make(chan struct{})
+	proceed := make(chan struct{})
+	arrive := sync.OnceFunc(func() { close(arrived) })
+	release := sync.OnceFunc(func() { close(proceed) })
 	defer release()
 	safe := actors.Define("safe", actors.TurnLimit(time.Minute),
 		actors.On(keep, func(tx *actors.Tx[*wrapperspb.StringValue], m *wrapperspb.StringValue) (*emptypb.Empty, error) {
@@ -196,7 +201,8 @@ func TestErasureRemovesAPreparedTurn(t *testing.T) {
 			keep.Send(tx, "last", m, actors.Atomic())
 			return nil, nil
 		}))
-	dir, backup := t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	dir := t.TempDir()
+	backup := filepath.Join(t.TempDir(), "backup")
 	s := openShop(t, 1, cluster.Config{Dir: dir, Partitions: 4, Behaviors: []*actors.Behavior{safe}})
 	go keep.Call(t.Context(), s.local.Nodes()[0].Client(), "first", wrapperspb.String(marker))
 	<-arrived

@@ -22,7 +22,8 @@ func TestCrashingCallsAreHeld(t *testing.T) {
 	testkit.Slow(t)
 	s := newShop(t, 3*time.Minute)
 	s.start("ringmaster-crashing", chaos.ProcessConfig{Nodes: 1})
-	node, fix := s.Nodes()[0], filepath.Join(s.dir, "fix")
+	node := s.Nodes()[0]
+	fix := filepath.Join(s.dir, "fix")
 	call := func(key, file string) error {
 		ctx, cancel := context.WithTimeout(s.ctx, time.Second)
 		defer cancel()

@@ -51,11 +51,13 @@ states are left out. If nodes are down, the bundle lists what is missing.`,
 			if len(args) > 0 {
 				name = args[0]
 			}
-			b.Doctor, b.Version = a.doctorSettings(r, nil), newVersionView()
+			b.Doctor = a.doctorSettings(r, nil)
+			b.Version = newVersionView()
 			i, err := a.inspect(nil)
 			b.SettingsErr = err
 			if err == nil {
-				b.Settings, b.DebugAddr = i.view, cmp.Or(b.DebugAddr, i.node.DebugListen)
+				b.Settings = i.view
+				b.DebugAddr = cmp.Or(b.DebugAddr, i.node.DebugListen)
 			}
 			v, err := doctor.WriteBundle(c.Context(), name, b)
 			if err != nil {

@@ -118,7 +118,8 @@ func TestOnlyDevClustersAdvance(t *testing.T) {
 
 func TestDevSeed(t *testing.T) {
 	t.Parallel()
-	dir, seed := t.TempDir(), filepath.Join(t.TempDir(), "seed.jsonl")
+	dir := t.TempDir()
+	seed := filepath.Join(t.TempDir(), "seed.jsonl")
 	flags := []string{"--data-dir", dir, "--seed", seed}
 	writeFile(t, seed, `{"kind":"counter","key":"ann","state":{"value":1}}
 {"kind":"counter","key":"bob","state":{"valeu":2}}`)
@@ -138,7 +139,9 @@ func TestDevSeed(t *testing.T) {
 
 func TestDevFromBackup(t *testing.T) {
 	t.Parallel()
-	original, dir, backup := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "monday.tar")
+	original := t.TempDir()
+	dir := t.TempDir()
+	backup := filepath.Join(t.TempDir(), "monday.tar")
 	c := startDev(t, "--data-dir", original)
 	c.expect(0, `"5"`, "call", "counter/ann", "Add", `{"delta":5}`)
 	c.expect(0, "", "backup", "create", backup)
@@ -160,7 +163,9 @@ func TestDevFromBackup(t *testing.T) {
 func TestDevWritesTheTypesThatItsNodesServe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	script, python, mine := filepath.Join(dir, "web", "api.ts"), filepath.Join(dir, "api.py"), filepath.Join(dir, "mine.js")
+	script := filepath.Join(dir, "web", "api.ts")
+	python := filepath.Join(dir, "api.py")
+	mine := filepath.Join(dir, "mine.js")
 	c := startDev(t, "--types", script, "--types", python)
 	c.expect(0, "api.ts is up to date", "kinds", "types", script)
 	c.expect(0, "api.py is up to date", "kinds", "types", python)

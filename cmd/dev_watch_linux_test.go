@@ -69,7 +69,8 @@ func (w *watched) start() {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.watcher.Stderr, w.output = w.watcher.Stdout, bufio.NewScanner(out)
+	w.watcher.Stderr = w.watcher.Stdout
+	w.output = bufio.NewScanner(out)
 	if err := w.watcher.Start(); err != nil {
 		w.t.Fatal(err)
 	}

@@ -97,7 +97,7 @@ func (a *app) doctorSettings(r nodeapi.Remote, args []string) doctor.Config {
 // reachable is an address at which this machine reaches a listener.
 func reachable(listen string) string {
 	host, port, err := net.SplitHostPort(listen)
-	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
+	if ip := net.ParseIP(host); err == nil && (host == "" || (ip != nil && ip.IsUnspecified())) {
 		return net.JoinHostPort("127.0.0.1", port)
 	}
 	return listen

@@ -80,7 +80,7 @@ func TestExplanationsNameRealCommands(t *testing.T) {
 			}
 			words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" ,;'", r) })
 			c, rest, err := root.Find(words)
-			if err != nil || c == root && words[0] != "COMMAND" {
+			if err != nil || (c == root && words[0] != "COMMAND") {
 				t.Errorf("%s names no command: %s", e.ID, step)
 				continue
 			}

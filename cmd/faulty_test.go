@@ -35,7 +35,8 @@ func lyingRegister(bug string) *actors.Behavior {
 		actors.On(register.Write, func(tx *actors.Tx[*registerpb.Register], m *registerpb.WriteRequest) (*registerpb.WriteReply, error) {
 			version := tx.State.GetVersion() + 1
 			if bug != "lost" || !rarely() {
-				tx.State.Value, tx.State.Version = m.GetValue(), version
+				tx.State.Value = m.GetValue()
+				tx.State.Version = version
 			}
 			return &registerpb.WriteReply{Version: version}, nil
 		}),
@@ -65,8 +66,9 @@ func lyingRegister(bug string) *actors.Behavior {
 func lyingCounter(bug string) *actors.Behavior {
 	return actors.Define("counter",
 		actors.On(counter.Add, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
-			value, delta := tx.State.GetValue(), m.GetDelta()
-			if delta > 0 && value > math.MaxInt64-delta || delta < 0 && value < math.MinInt64-delta {
+			value := tx.State.GetValue()
+			delta := m.GetDelta()
+			if (delta > 0 && value > math.MaxInt64-delta) || (delta < 0 && value < math.MinInt64-delta) {
 				return nil, actors.Reject("overflow", "%d and %d more do not fit into 64 bits", value, delta)
 			}
 			tx.State.Value = value + delta

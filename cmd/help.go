@@ -113,7 +113,8 @@ func writeCommands(b *strings.Builder, c *cobra.Command, all bool) {
 func writeFlags(b *strings.Builder, c *cobra.Command) {
 	var titles []string
 	groups := map[string]*pflag.FlagSet{}
-	others, local := pflag.NewFlagSet("", pflag.ContinueOnError), c.LocalFlags()
+	others := pflag.NewFlagSet("", pflag.ContinueOnError)
+	local := c.LocalFlags()
 	c.Flags().SortFlags = false
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		title := cli.GroupOf(f)

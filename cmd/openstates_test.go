@@ -188,7 +188,7 @@ func (o *operator) recover(until string) {
 		}
 		code, _, text := o.interrupted(until, "recover", "apply", "--confirm", plan.Confirm)
 		said = text
-		if code == 0 || until != "" && strings.Contains(said, until) {
+		if code == 0 || (until != "" && strings.Contains(said, until)) {
 			return
 		}
 	}

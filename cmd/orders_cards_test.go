@@ -72,7 +72,8 @@ func (c *cards) count(what string) {
 
 // apply charges or refunds, and returns the status of the answer.
 func (c *cards) apply(r *http.Request) int {
-	order, key := r.FormValue("order"), r.FormValue("key")
+	order := r.FormValue("order")
+	key := r.FormValue("key")
 	cents, _ := strconv.ParseInt(r.FormValue("cents"), 10, 64)
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -86,7 +86,8 @@ func orders() {
 // runs that have used a former name.
 func purchaseWith(chargeStep string, former ...string) func(*workflow.Run, *pb.Order) (*pb.Receipt, error) {
 	return func(r *workflow.Run, o *pb.Order) (*pb.Receipt, error) {
-		goods, payment := &pb.Goods{Quantity: o.Quantity}, &pb.Payment{Order: r.ID(), Cents: o.Cents}
+		goods := &pb.Goods{Quantity: o.Quantity}
+		payment := &pb.Payment{Order: r.ID(), Cents: o.Cents}
 		_, err := workflow.Call(r, "reserve", checkout.Reserve, o.Item, goods, workflow.UndoCall(checkout.Release, o.Item, goods)).Get()
 		if err != nil {
 			return nil, err

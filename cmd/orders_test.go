@@ -140,7 +140,8 @@ func (s *store) wave(count int, hold float64, change func(node string)) (held []
 			Order: &pb.Order{Item: itemKey(rand.IntN(storeItems)), Quantity: 1 + rand.Int64N(5), Cents: 1 + rand.Int64N(10_000)},
 			id:    fmt.Sprint("order-", len(s.orders)), held: rand.Float64() < hold,
 		}
-		wave[i], s.orders = o, append(s.orders, o)
+		s.orders = append(s.orders, o)
+		wave[i] = o
 	}
 	for i, node := range s.Nodes() {
 		batch := wave[i*count/3 : (i+1)*count/3]
@@ -161,7 +162,7 @@ func (s *store) wave(count int, hold float64, change func(node string)) (held []
 	s.each(wave, func(o *order) {
 		s.await(o, func(info *runpb.Info) bool {
 			// After the rollback, the task of "screen" is failing work until the program has it again.
-			return endedOrParked(info) || o.held && waitsFor(info, "packed") || waitsFor(info, "screen")
+			return endedOrParked(info) || (o.held && waitsFor(info, "packed")) || waitsFor(info, "screen")
 		})
 	})
 	s.t.Logf("%d orders are placed", len(s.orders))

@@ -35,7 +35,8 @@ func realService[M any](context.Context, M) (*wrapperspb.StringValue, error) {
 // booking refunds twice if BUG is "twice".
 func booking() *actors.Behavior {
 	type tx = actors.Tx[*wrapperspb.StringValue]
-	none, twice := &emptypb.Empty{}, os.Getenv("BUG") == "twice"
+	none := &emptypb.Empty{}
+	twice := os.Getenv("BUG") == "twice"
 	giveBack := func(tx *tx, why string, again bool) (*emptypb.Empty, error) {
 		if again || !strings.Contains(tx.State.GetValue(), "refunding") {
 			tx.State.Value += " " + why + " refunding"
@@ -101,7 +102,8 @@ func (b *bookings) refund(ctx context.Context, _ *wrapperspb.StringValue) (*wrap
 
 func (b *bookings) step(c scenario.Client) error {
 	b.count++
-	key, none := fmt.Sprint(b.env.Prefix, b.count), &emptypb.Empty{}
+	key := fmt.Sprint(b.env.Prefix, b.count)
+	none := &emptypb.Empty{}
 	who, err := book.Call(c.Context(),
 		c.As(actors.Caller{Name: "ann@", EndUser: true, Claims: map[string][]string{"team": {"red"}}}), key, none)
 	switch {

@@ -12,12 +12,15 @@ import (
 
 func TestRestoreAtATime(t *testing.T) {
 	testkit.Slow(t)
-	s, empty, temporary := openInvoiceShop(t), openInvoiceShop(t), t.TempDir()
+	s := openInvoiceShop(t)
+	empty := openInvoiceShop(t)
+	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 	s.set("erased", 100)
 	s.archive()
 	s.set("damaged", 101)
-	good, at := s.export(), time.Now().UTC().Format(time.RFC3339Nano)
+	good := s.export()
+	at := time.Now().UTC().Format(time.RFC3339Nano)
 	s.discount("damaged", "new")
 	s.expect("actor erase invoice/erased --yes --no-wait", 0)
 	s.await("the erasure in the archive", func() bool {

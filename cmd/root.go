@@ -47,7 +47,8 @@ func newApp(env cli.Env) *app {
 	a.hints = term.Hints{Name: a.Program.Name(), Root: a.tree}
 	a.Rewrite = a.hints.Rewrite
 	cli.EveryCommand(a.tree, func(c *cobra.Command) {
-		c.Long, c.Example = a.Pasteable(c.Long), a.Pasteable(c.Example)
+		c.Long = a.Pasteable(c.Long)
+		c.Example = a.Pasteable(c.Example)
 		c.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = a.Pasteable(f.Usage) })
 	})
 	return a
@@ -104,7 +105,8 @@ func (a *app) addCommands(root *cobra.Command) {
 		}
 	}
 	env := a.Env
-	actor, backup := actorcmd.Actor(env), operatecmd.Backup(env)
+	actor := actorcmd.Actor(env)
+	backup := operatecmd.Backup(env)
 	actor.AddCommand(operatecmd.RestoreActors(env), operatecmd.UndoTurns(env))
 	backup.AddCommand(operatecmd.BackupSchedule(env))
 	group("Develop", newProjectCommand(env), a.devCommand(), generateCommand(env), labCommand(env))

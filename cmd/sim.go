@@ -172,7 +172,7 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if len(env.Behaviors) == 0 {
 		return exit.Errorf(exit.Usage, "this program has no behaviors to simulate")
 	}
-	if cfg.SampleSize < 0 || cfg.SampleSize > 0 && cfg.Backup == "" {
+	if cfg.SampleSize < 0 || (cfg.SampleSize > 0 && cfg.Backup == "") {
 		return exit.Errorf(exit.Usage, "--sample must be positive, and needs --backup")
 	}
 	if cfg.from.At.IsSet() && cfg.Backup == "" {

@@ -204,7 +204,8 @@ func (s *shop) tasks(query url.Values) (view apitypes.TasksView) {
 func (s *shop) terminate(node string) (pid int) {
 	s.t.Helper()
 	const line = "waiting for running tasks"
-	pid, before := s.PID(node), strings.Count(s.log(node), line)
+	pid = s.PID(node)
+	before := strings.Count(s.log(node), line)
 	s.must(syscall.Kill(pid, syscall.SIGTERM))
 	s.wait(node+" to wait for its tasks", func() bool { return s.PID(node) == 0 || strings.Count(s.log(node), line) > before })
 	return pid

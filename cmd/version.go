@@ -47,7 +47,8 @@ func newVersionView() versionView {
 	}
 	own := strings.TrimSuffix(reflect.TypeFor[app]().PkgPath(), "/cmd")
 	if info.Main.Path != own && info.Main.Path != "" {
-		v.Program, v.ProgramVersion = info.Path, term.SourceCommit(info, info.Main.Path)
+		v.Program = info.Path
+		v.ProgramVersion = term.SourceCommit(info, info.Main.Path)
 	}
 	if v.Commit == "" {
 		v.Commit = term.SourceCommit(info, own)

@@ -12,7 +12,8 @@ import (
 
 func TestCallers(t *testing.T) {
 	type text = *wrapperspb.StringValue
-	sign, countersign := actors.NewCommand[text, text]("book", "Sign"), actors.NewInternalCommand[text, text]("book", "Countersign")
+	sign := actors.NewCommand[text, text]("book", "Sign")
+	countersign := actors.NewInternalCommand[text, text]("book", "Countersign")
 	who := actors.NewQuery[text, text]("book", "Who")
 	write := func(tx *actors.Tx[text]) text {
 		c := tx.Caller()
@@ -41,7 +42,8 @@ func TestCallers(t *testing.T) {
 		}
 	}
 	w.Deliver()
-	if got, want := actorstest.State[text](w, actors.ActorID{Kind: "book", Key: "b"}).GetValue(), "[alice acme][bob ][ ][ ]"; got != want {
+	want := "[alice acme][bob ][ ][ ]"
+	if got := actorstest.State[text](w, actors.ActorID{Kind: "book", Key: "b"}).GetValue(); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if got, err := who.Call(t.Context(), alice, "b", nil); got.GetValue() != "alice true true true" { //nolint:dupword // a list of values

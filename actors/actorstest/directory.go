@@ -31,7 +31,7 @@ func (w *World) ReadActor(_ context.Context, id actors.ActorID) (*messages.Actor
 		return nil, err
 	}
 	s := w.subjects[id]
-	if s == nil || s.version == 0 && len(s.stored.Timers) == 0 && len(s.shelf.sizes()) == 0 {
+	if s == nil || (s.version == 0 && len(s.stored.Timers) == 0 && len(s.shelf.sizes()) == 0) {
 		return nil, actors.FromReply(refusal(messages.Code_CODE_NOT_FOUND,
 			"%s does not exist: no command has changed it yet, or it was deleted", id))
 	}

@@ -358,11 +358,13 @@ func TestBank(t *testing.T) {
 	if err := pay("bob", 30); err != nil {
 		t.Fatal(err)
 	}
-	if a, b := balance("alice"), balance("bob"); a != 70 || b != 100 {
+	a := balance("alice")
+	if b := balance("bob"); a != 70 || b != 100 {
 		t.Errorf("on the way: %d and %d", a, b)
 	}
 	w.Settle()
-	if a, b := balance("alice"), balance("bob"); a != 70 || b != 130 {
+	a = balance("alice")
+	if b := balance("bob"); a != 70 || b != 130 {
 		t.Errorf("after it: %d and %d", a, b)
 	}
 	if err := pay("nobody", 70); err != nil {
@@ -387,8 +389,8 @@ func TestComplete(t *testing.T) {
 		t.Helper()
 		b.toy.job = func(tx toyTx) { to.Send(tx, "b", one(1)) }
 		_, err := do.Call(t.Context(), b, "a", &pb.GetRequest{})
-		if want == "" && err != nil ||
-			want != "" && (actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want)) {
+		if (want == "" && err != nil) ||
+			(want != "" && (actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want))) {
 			t.Errorf("a send to %v: got %v, want %q", to, err, want)
 		}
 	}

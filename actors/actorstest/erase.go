@@ -33,7 +33,8 @@ func erasedAnswer(r *messages.Reply) answer {
 	left := refusal(messages.Code_CODE_OUTCOME_UNKNOWN, "the request had already run; its reply was erased with the actor")
 	left.ReplyDropped = r.GetRejection() == nil
 	if !left.GetReplyDropped() {
-		left.Code, left.Rejection = messages.Code_CODE_REJECTED, &messages.Rejection{
+		left.Code = messages.Code_CODE_REJECTED
+		left.Rejection = &messages.Rejection{
 			Code: r.GetRejection().GetCode(), Message: "the reason was erased with the actor",
 		}
 	}

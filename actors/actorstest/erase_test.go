@@ -13,9 +13,10 @@ import (
 )
 
 func TestErase(t *testing.T) {
-	save, leave := actors.NewCommand[text, text]("member", "Save"), actors.NewCommand[text, text]("member", "Leave")
+	save := actors.NewCommand[text, text]("member", "Save")
+	leave := actors.NewCommand[text, text]("member", "Leave")
 	export := actors.NewTask[text, text]("member", "Export")
-	w, ctx := actorstest.New(t, actors.Define("member",
+	w := actorstest.New(t, actors.Define("member",
 		actors.On(save, func(tx writerTx, m text) (text, error) {
 			tx.State = m
 			tx.Emit(m)
@@ -30,7 +31,8 @@ func TestErase(t *testing.T) {
 			return &wrapperspb.StringValue{}, nil
 		}),
 		actors.Do(export, func(_ context.Context, m text) (text, error) { return m, nil }),
-	)), t.Context()
+	))
+	ctx := t.Context()
 	saveOnce := func(key string) error {
 		_, err := save.Call(ctx, w, key, wrapperspb.String(key), actors.Idempotent("once"))
 		return err
@@ -56,7 +58,8 @@ func TestErase(t *testing.T) {
 		}
 	}
 	count, _ := w.CountActors(ctx, "member", "")
-	if events, tasks := w.Events(), w.Tasks(); count != 1 || len(events) != 1 ||
+	events := w.Events()
+	if tasks := w.Tasks(); count != 1 || len(events) != 1 ||
 		len(tasks) != 1 || events[0].Actor.Key != "carol" || tasks[0].Actor.Key != "carol" {
 		t.Errorf("%d actors, the events %v and the tasks %v remain", count, events, tasks)
 	}

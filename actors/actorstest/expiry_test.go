@@ -60,7 +60,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		period := periods.Draw(r, "period")
 		w := actorstest.New(t, basket(period))
-		exists, last := false, w.Now()
+		exists := false
+		last := w.Now()
 		// longest is the longest period since the last command, or 0 if one of them was "never".
 		var longest time.Duration
 		r.Repeat(map[string]func(*rapid.T){
@@ -72,7 +73,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 				}
 				exists = exists || what == "store" || what == "bucket" || what == "timer"
 				if what != "fail" {
-					last, longest = w.Now(), period
+					last = w.Now()
+					longest = period
 				}
 				if basketExists(t, w) != exists {
 					r.Fatalf("after %s, the actor must exist: %v", what, exists)
@@ -95,8 +97,9 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 			"wait": func(r *rapid.T) {
 				w.Advance(rapid.SampledFrom([]time.Duration{time.Second, 59 * time.Second, 15 * time.Minute, 47 * time.Minute}).Draw(r,
 					"time"))
-				idle, found := w.Now().Sub(last), basketExists(t, w)
-				if exists && !found && (period == 0 || idle < period) || found && longest > 0 && idle >= longest+longest/16 {
+				idle := w.Now().Sub(last)
+				found := basketExists(t, w)
+				if (exists && !found && (period == 0 || idle < period)) || (found && longest > 0 && idle >= longest+longest/16) {
 					r.Fatalf("after %v without a command and with a period of %v, the actor exists: %v", idle, period, found)
 				}
 				exists = found

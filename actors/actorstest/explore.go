@@ -73,7 +73,7 @@ func (e *explorer) explore(t *testing.T, faults []fault) {
 	t.Helper()
 	failedBefore := t.Failed()
 	x := e.try(t, faults)
-	if t.Failed() && !failedBefore || len(faults) == faultsMax {
+	if (t.Failed() && !failedBefore) || len(faults) == faultsMax {
 		return
 	}
 	if len(x.steps) == 0 {
@@ -95,9 +95,10 @@ func (e *explorer) try(t *testing.T, faults []fault) *trial {
 	t.Helper()
 	w := New(t, e.behaviors...)
 	w.trial = newTrial(faults)
-	failedBefore, returned := t.Failed(), false
+	failedBefore := t.Failed()
+	returned := false
 	defer func() {
-		if t.Failed() && !failedBefore || !returned && !t.Skipped() {
+		if (t.Failed() && !failedBefore) || (!returned && !t.Skipped()) {
 			fmt.Fprintln(t.Output(), w.failureReport(t.Name(), faults))
 		}
 	}()

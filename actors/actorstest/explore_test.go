@@ -44,7 +44,8 @@ const mistakeVariable = "ACTORSTEST_MISTAKE"
 
 // TestPlantedMistake passes unless TestExploreFindsMistakes runs it with a mistake.
 func TestPlantedMistake(t *testing.T) {
-	mistake, trials := os.Getenv(mistakeVariable), 0
+	mistake := os.Getenv(mistakeVariable)
+	trials := 0
 	var options []actors.Option
 	if mistake == "panic before the deadline" {
 		options = append(options, workflow.Deadline(time.Minute))
@@ -85,7 +86,8 @@ func TestPlantedMistake(t *testing.T) {
 // checkoutWith returns a checkout whose charge has to beat a timer.
 func checkoutWith(mistake string) func(r *workflow.Run, price Cents) (Text, error) {
 	return func(r *workflow.Run, price Cents) (Text, error) {
-		release, undo := workflow.UndoCall(change, "tea", wrapperspb.Int64(1)), workflow.UndoTask(refund, nil)
+		release := workflow.UndoCall(change, "tea", wrapperspb.Int64(1))
+		undo := workflow.UndoTask(refund, nil)
 		var reserved *workflow.Future[Empty]
 		if mistake == "missing compensation" {
 			reserved = workflow.Call(r, "reserve", change, "tea", wrapperspb.Int64(-1))
@@ -152,7 +154,8 @@ func TestExploreFindsMistakes(t *testing.T) {
 				t.Fatalf("want one failure with its command, got\n%s", out)
 			}
 			alone := run(t, mistake, repeat[0][1])
-			if trials, faults := strings.Count(alone, ": trial\n"), strings.Count(repeat[0][1], "/"); trials > faults+1 {
+			trials := strings.Count(alone, ": trial\n")
+			if faults := strings.Count(repeat[0][1], "/"); trials > faults+1 {
 				t.Errorf("the command ran %d trials for %d faults:\n%s", trials, faults, alone)
 			}
 			for _, text := range want {

@@ -151,7 +151,8 @@ func (w *World) injectFaults() {
 // inject injects a fault at a step that has started. It returns false if the fault's moment has not come yet.
 func (w *World) inject(f fault, step *trialStep) bool {
 	task := first(w.tasks, func(k *Task) bool { return step.hasTask(k) && (f.label == "" || k.Label == f.label) })
-	request, result := first(w.sends, step.hasRequest), first(w.sends, step.hasResult)
+	request := first(w.sends, step.hasRequest)
+	result := first(w.sends, step.hasResult)
 	switch {
 	case f.kind == crashBefore, f.kind == crashAfter && step.ended:
 		w.crash(task)
@@ -200,7 +201,7 @@ func (w *World) cancelRun(id actors.ActorID) {
 func (w *World) attemptWithFault(k *Task) *result {
 	f := k.fault
 	fails := f.kind == failBefore || f.kind == failAfter
-	if !fails || k.Attempts >= unlimitedFailures && w.policyOf(k).MaxAttempts == attempt.Unlimited {
+	if !fails || (k.Attempts >= unlimitedFailures && w.policyOf(k).MaxAttempts == attempt.Unlimited) {
 		k.fault = fault{}
 	}
 	if f.kind == failBefore {

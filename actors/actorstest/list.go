@@ -23,7 +23,8 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	if err != nil {
 		return nil, err
 	}
-	b, limit := w.behaviors[q.Kind], int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
+	b := w.behaviors[q.Kind]
+	limit := int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
 	var matching *index.Selection
 	if q.Where != "" {
 		matching, err = b.Select(ask.GetFind(), q.Descending)
@@ -42,14 +43,16 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	if q.CountOnly {
 		return &actors.ListPage{Total: uint64(len(found))}, nil
 	}
-	page, positions, stateBytes := &actors.ListPage{}, slices.Sorted(maps.Keys(found)), 0
+	page := &actors.ListPage{}
+	positions := slices.Sorted(maps.Keys(found))
+	stateBytes := 0
 	if q.Descending {
 		slices.Reverse(positions)
 	}
 	for i, position := range positions {
 		s := found[position]
 		stateBytes += len(s.stored.State)
-		if i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
+		if i == limit || (q.States && i > 0 && stateBytes > actors.PageBytesMax) {
 			page.Next = positions[i-1]
 			if matching != nil {
 				page.Next = index.Cursor([]byte(page.Next))
@@ -63,7 +66,8 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 			a.Values = matching.Index.Values(s.stored.State)
 		}
 		if q.States {
-			a.State, a.Outdated = bytes.Clone(s.stored.State), max(s.stored.Version, 1) < b.Version()
+			a.State = bytes.Clone(s.stored.State)
+			a.Outdated = max(s.stored.Version, 1) < b.Version()
 		}
 		page.Actors = append(page.Actors, a)
 	}
@@ -78,7 +82,7 @@ func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection
 		if runlist.IsWorkflow(a.behavior) && protocol.HidesMapWorker(q.Prefix, key) {
 			return ""
 		}
-		if !strings.HasPrefix(key, q.Prefix) || q.After != "" && (key == q.After || (key < q.After) != q.Descending) {
+		if !strings.HasPrefix(key, q.Prefix) || (q.After != "" && (key == q.After || (key < q.After) != q.Descending)) {
 			return ""
 		}
 		return key

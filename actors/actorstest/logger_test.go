@@ -22,7 +22,8 @@ func (l *recordedLog) Logf(format string, args ...any) {
 
 func TestHandlersLogToTheTestExceptInRepeatedTurns(t *testing.T) {
 	type text = *wrapperspb.StringValue
-	ask, open := actors.NewCommand[text, text]("door", "Ask"), actors.NewCommand[text, text]("door", "Open")
+	ask := actors.NewCommand[text, text]("door", "Ask")
+	open := actors.NewCommand[text, text]("door", "Open")
 	undo := actors.NewCommand[text, text]("door", "Undo")
 	door := actors.Define("door",
 		actors.On(ask, func(tx *actors.Tx[text], m text) (text, error) {

@@ -19,10 +19,11 @@ func (w *World) checkReplay(s *actorRecord, in actors.Input, effects actors.Effe
 	w.t.Helper()
 	again, err := w.handle(&actorRecord{id: s.id, behavior: s.behavior, stored: s.stored, shelf: s.shelf}, in)
 	sameWrite := func(a, b *messages.BucketWrite) bool { return proto.Equal(a, b) }
-	if err != nil || bytes.Equal(effects.State, again.State) && slices.EqualFunc(effects.Buckets, again.Buckets, sameWrite) {
+	if err != nil || (bytes.Equal(effects.State, again.State) && slices.EqualFunc(effects.Buckets, again.Buckets, sameWrite)) {
 		return
 	}
-	a, b := w.timelineAfter(s, effects), w.timelineAfter(s, again)
+	a := w.timelineAfter(s, effects)
+	b := w.timelineAfter(s, again)
 	if a.GetInfo().GetParked() != nil && b.GetInfo().GetParked() != nil { // the stacks of panics differ
 		return
 	}

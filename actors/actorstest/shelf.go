@@ -25,7 +25,7 @@ func (b *memoryBuckets) Scan(bucket string, from, to []byte, reverse bool, visit
 		slices.Reverse(keys)
 	}
 	for _, k := range keys {
-		if k < string(from) || len(to) > 0 && k >= string(to) {
+		if k < string(from) || (len(to) > 0 && k >= string(to)) {
 			continue
 		}
 		if !visit([]byte(k), slices.Clone(entries[k])) {

@@ -43,7 +43,7 @@ func (w *World) openRun(id actors.ActorID) *runpb.Info {
 
 // worksFor reports whether a task is a step of a run, or an item of one of its maps.
 func (w *World) worksFor(k *Task, run actors.ActorID) bool {
-	return k.Actor == run || k.Actor.Kind == run.Kind && w.runState(k.Actor).GetWorker().GetRun() == run.Key
+	return k.Actor == run || (k.Actor.Kind == run.Kind && w.runState(k.Actor).GetWorker().GetRun() == run.Key)
 }
 
 // awaitsDeadline reports whether the deadline of a run or of an ancestor is yet to end the run.

@@ -56,7 +56,8 @@ func newWriter(t *testing.T, policy actors.TaskPolicy, f func(ctx context.Contex
 				line += fmt.Sprintf(" (%s: %s)", f.GetCode(), f.GetMessage())
 			}
 			tx.State.Value += m.GetValue()
-			w.turns, w.ids = append(w.turns, line), append(w.ids, tx.Task().ID)
+			w.turns = append(w.turns, line)
+			w.ids = append(w.ids, tx.Task().ID)
 			return nil, nil
 		}
 	}
@@ -107,7 +108,8 @@ func TestRetriesBackOff(t *testing.T) {
 	var infos []actors.TaskInfo
 	w := newWriter(t, actors.TaskPolicy{MaxAttempts: 5, Backoff: 10 * time.Second, MaxBackoff: 40 * time.Second},
 		func(ctx context.Context, w *writer) error {
-			starts, infos = append(starts, w.Now()), append(infos, actors.RunningTask(ctx))
+			starts = append(starts, w.Now())
+			infos = append(infos, actors.RunningTask(ctx))
 			return fmt.Errorf("error %d", len(starts))
 		})
 	k := w.start()

@@ -121,7 +121,8 @@ func (x *trial) nextFaults(explored map[stepCase]bool) []fault {
 		names[name] = true
 		c := stepCase{step: step.id}
 		if reverted := x.byID[stepID{step.id.run, step.id.round, step.row.GetCompensates()}]; reverted != nil {
-			c.revertedStatus, c.revertedRan = reverted.row.GetStatus(), reverted.ran
+			c.revertedStatus = reverted.row.GetStatus()
+			c.revertedRan = reverted.ran
 		}
 		if !explored[c] {
 			explored[c] = true

@@ -140,7 +140,8 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 
 // handleTurn runs a handler at the current time, with a new seed.
 func (w *World) handleTurn(s *actorRecord, in actors.Input) (handledTurn, error) {
-	in.Now, in.Seed = w.now, w.rand.Uint64()
+	in.Now = w.now
+	in.Seed = w.rand.Uint64()
 	effects, err := w.handle(s, in)
 	t := handledTurn{actor: s, in: in, effects: effects}
 	if err == nil && w.explores(t) {
@@ -214,7 +215,8 @@ func (a *actorRecord) store(e actors.Effects) {
 		a.stored, a.version, a.shelf = actors.Stored{Timers: a.stored.Timers}, 0, memoryBuckets{} // e.Timers has those that end
 	}
 	if e.Changed {
-		a.stored.State, a.stored.Version = e.State, a.behavior.Version()
+		a.stored.State = e.State
+		a.stored.Version = a.behavior.Version()
 		a.version++
 	}
 	a.shelf.write(e.Buckets)

@@ -32,7 +32,8 @@ func TestUnapprovedOrderIsRefunded(t *testing.T) {
 }
 
 func TestAfterActsDuringAWait(t *testing.T) {
-	w, ctx := actorstest.New(t, define(checkout), stock()), t.Context()
+	w := actorstest.New(t, define(checkout), stock())
+	ctx := t.Context()
 	w.After(2*day, func() { Approve.Call(ctx, w, "order-7", wrapperspb.String("ann")) })
 	w.After(3*day, func() { t.Error("a callback ran after the wait had ended") })
 	if _, err := Checkout.Execute(ctx, w, "order-7", wrapperspb.Int64(900)); err != nil || w.Now().Sub(actorstest.Start) != 2*day {
@@ -59,7 +60,8 @@ func TestFakeBelongsToItsWorld(t *testing.T) {
 	behavior := define(func(r *workflow.Run, price Cents) (Text, error) {
 		return workflow.Task(r, "charge", charge, price).Get()
 	})
-	faked, plain := actorstest.New(t, behavior), actorstest.New(t, behavior)
+	faked := actorstest.New(t, behavior)
+	plain := actorstest.New(t, behavior)
 	actorstest.Fake(faked, charge, func(ctx context.Context, _ Cents) (Text, error) {
 		if actors.RunningTask(ctx).Attempt < 3 {
 			panic("the policy retries this")
@@ -82,7 +84,8 @@ func renamed(r *workflow.Run, price Cents) (Text, error) {
 }
 
 func TestRollback(t *testing.T) {
-	w, ctx := actorstest.New(t, define(checkout), stock()), t.Context()
+	w := actorstest.New(t, define(checkout), stock())
+	ctx := t.Context()
 	w.After(1*day, func() { w.Deploy(define(renamed)) })
 	w.After(2*day, func() { Approve.Call(ctx, w, "order-7", wrapperspb.String("ann")) }) // parks the run
 	w.After(3*day, func() { w.Deploy(define(checkout)) })
@@ -192,7 +195,8 @@ type silent struct{ testing.TB }
 func (silent) Logf(string, ...any) {}
 
 func TestWaitGivesAParkedRunTimeForNewCode(t *testing.T) {
-	w, ctx := actorstest.New(t, define(func(*workflow.Run, Cents) (Text, error) { panic("bug") })), t.Context()
+	w := actorstest.New(t, define(func(*workflow.Run, Cents) (Text, error) { panic("bug") }))
+	ctx := t.Context()
 	if info, err := Checkout.Start(ctx, w, "order-7", nil); info.GetStatus() != workflow.StatusParked {
 		t.Fatalf("got %v, %v, want a parked run", info, err)
 	}
@@ -204,7 +208,8 @@ func TestWaitGivesAParkedRunTimeForNewCode(t *testing.T) {
 }
 
 func TestCancelDuringAWait(t *testing.T) {
-	w, ctx := actorstest.New(t, define(checkout), stock()), t.Context()
+	w := actorstest.New(t, define(checkout), stock())
+	ctx := t.Context()
 	actorstest.Fake(w, refund, newBank().Refund)
 	w.After(day, func() { Checkout.Cancel(ctx, w, "order-7", &runpb.CancelRequest{}) })
 	_, err := Checkout.Execute(ctx, w, "order-7", wrapperspb.Int64(900))

@@ -271,7 +271,8 @@ func TestEvents(t *testing.T) {
 			if err := errors.Join(err, e.Decode(&n)); err != nil {
 				t.Fatal(err)
 			}
-			got, last = append(got, n.GetValue()), e.Position
+			got = append(got, n.GetValue())
+			last = e.Position
 		}
 		return got, last
 	}

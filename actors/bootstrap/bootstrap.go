@@ -110,7 +110,8 @@ func (b *bootstrap) load() {
 	}
 	b.writing = false
 	identity := b.cfg.Ports.Identity()
-	b.clusterID, b.plan = identity.GetClusterId(), identity.GetPlan()
+	b.clusterID = identity.GetClusterId()
+	b.plan = identity.GetPlan()
 	b.see(&MemberSeen{Member: b.cfg.Self, ClusterID: b.clusterID, Expect: b.cfg.Expect})
 	if b.holdsOwnPlan() {
 		b.accepted[b.self] = true

@@ -377,7 +377,8 @@ func (w *world) chaos() {
 // An answer about an earlier plan does not count for the current one.
 func TestAnswerAboutEarlierPlanIsIgnored(t *testing.T) {
 	w := newEngine().newWorld(t, 1)
-	a, b := w.add(2), w.add(2)
+	a := w.add(2)
+	b := w.add(2)
 	a.start()
 	b.start()
 	a.sees(b)

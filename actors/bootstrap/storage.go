@@ -52,7 +52,8 @@ func (b *bootstrap) write(s stored) func(error) {
 	b.writing = true
 	b.shared.pending++
 	s.incarnation = b.incarnation
-	root, self := b.ctx.ActorSystem().Root, b.ctx.Self()
+	root := b.ctx.ActorSystem().Root
+	self := b.ctx.Self()
 	return func(err error) {
 		s.err = err
 		root.Send(self, &s)

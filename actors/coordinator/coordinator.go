@@ -127,7 +127,8 @@ func (c *coordinator) Receive(ctx actor.Context) {
 }
 
 func (c *coordinator) onStarted() {
-	root, self := c.ctx.ActorSystem().Root, c.ctx.Self()
+	root := c.ctx.ActorSystem().Root
+	self := c.ctx.Self()
 	c.redirect = func(r *call.Request, reply *messages.Reply) {
 		root.Send(self, &redirected{request: r, reply: reply})
 	}
@@ -187,7 +188,7 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 		return nil
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
-	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes && !c.waitsForRoom():
+	case held.count >= l.MaxHeld || (held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes && !c.waitsForRoom()):
 		return c.overloadedReply("too many requests are waiting for a master")
 	case c.route.open() && c.full(c.route.nextHop(), r):
 		return c.overloadedReply("too many requests are in flight")
@@ -278,7 +279,9 @@ func (c *coordinator) findReplica() {
 		return
 	}
 	if g := protocol.GroupID(c.cfg.GroupOf(c.cfg.Partition)); g != c.group {
-		c.group, c.replica, c.watching = g, actor.NewPID(c.cfg.Self, ReplicaName(g.First())), false
+		c.group = g
+		c.replica = actor.NewPID(c.cfg.Self, ReplicaName(g.First()))
+		c.watching = false
 	}
 }
 

@@ -37,7 +37,8 @@ func TestRestartAnswersAllAndNeverRepeatsANumber(t *testing.T) {
 	w.tick(1)
 	w.master("n1", 2)
 	w.call(&messages.Call{Id: 4})
-	first, next := w.requests[1].Call.GetRequest(), w.requests[4].Call.GetRequest()
+	first := w.requests[1].Call.GetRequest()
+	next := w.requests[4].Call.GetRequest()
 	if string(first.GetClient()) == string(next.GetClient()) {
 		t.Errorf("both incarnations use session %x", first.GetClient())
 	}

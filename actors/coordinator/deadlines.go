@@ -59,7 +59,7 @@ func (c *coordinator) expireQueued(r *call.Request) bool {
 	long := c.now-r.Trail.QueuedAt >= int64(hold+electionTrips*c.farthest()) && !c.waitsForRoom()
 	switch {
 	case r.Answered():
-	case r.Trail.Unsure && (c.now >= r.Deadline || long && r.Call.GetElsewhere()):
+	case r.Trail.Unsure && (c.now >= r.Deadline || (long && r.Call.GetElsewhere())):
 		c.fail(r, c.outcomeUnknownReply(r))
 	case c.now >= r.Deadline && c.waitsForRoom():
 		c.fail(r, c.overloadedReply("too many large requests are in flight"))

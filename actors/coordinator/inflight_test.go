@@ -16,7 +16,8 @@ func TestForwardedCallKeepsEveryField(t *testing.T) {
 	}
 	fields := (&messages.Call{}).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
-		c, f := &messages.Call{}, fields.Get(i)
+		c := &messages.Call{}
+		f := fields.Get(i)
 		switch {
 		case f.Name() == "id", f.Name() == "relay", f.Name() == "elsewhere":
 			continue // these are about one hop

@@ -72,7 +72,8 @@ func (c *coordinator) outcomeUnknownReply(r *call.Request) *messages.Reply {
 
 // timeoutReply is the reply to a request that is still in flight at its deadline.
 func (c *coordinator) timeoutReply(r *call.Request) *messages.Reply {
-	code, text := messages.Code_CODE_OUTCOME_UNKNOWN, "it may have run: "+advice(r)
+	code := messages.Code_CODE_OUTCOME_UNKNOWN
+	text := "it may have run: " + advice(r)
 	if readOnly(r.Call) {
 		code, text = messages.Code_CODE_UNAVAILABLE, "a query changes nothing: retry"
 	}

@@ -344,7 +344,8 @@ func (p *schedule) finish() {
 			p.t.Errorf("seed %d: request %d was answered %d times", p.seed, id, len(replies))
 			continue
 		}
-		code, ran := replies[0].GetCode(), p.ran[id]
+		code := replies[0].GetCode()
+		ran := p.ran[id]
 		if ran > 1 {
 			p.t.Errorf("seed %d: request %d ran %d times", p.seed, id, ran)
 		}

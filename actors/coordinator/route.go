@@ -130,7 +130,7 @@ func (r *route) refuse(from, hint string, term, tick uint64) {
 // 0). It reports whether the route changed.
 func (r *route) confirmMaster(node, master string, term uint64) bool {
 	r.misses, r.refused = 0, r.refused[:0]
-	if r.open() || term != 0 && term < r.term {
+	if r.open() || (term != 0 && term < r.term) {
 		return false
 	}
 	r.target, r.via = node, ""

@@ -107,7 +107,9 @@ func (s *scenario) call(t *testing.T, d *datadriven.TestData) {
 	var timeout time.Duration
 	var client string
 	d.ScanArgs(t, "id", &c.Id)
-	c.Query, c.Elsewhere, c.Relay = d.HasArg("query"), d.HasArg("elsewhere"), d.HasArg("relay")
+	c.Query = d.HasArg("query")
+	c.Elsewhere = d.HasArg("elsewhere")
+	c.Relay = d.HasArg("relay")
 	d.MaybeScanArgs(t, "lag", &c.MaxLagMs)
 	c.Question = question(t, d)
 	if d.HasArg("timeout") {

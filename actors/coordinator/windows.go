@@ -71,7 +71,8 @@ func (c *coordinator) fits(r *call.Request) bool {
 		return true
 	}
 	if c.waitsAt != node {
-		c.waitsAt, w.waiting = node, append(w.waiting, c.ctx.Self())
+		c.waitsAt = node
+		w.waiting = append(w.waiting, c.ctx.Self())
 	}
 	return false
 }

@@ -11,7 +11,8 @@ func TestLargeCallsWaitForTheWindow(t *testing.T) {
 	const count, size = 40, 1 << 20 // more than Limits.MaxHeldBytes
 	w := newWorld(t, Limits{}, nil)
 	w.send(&call.MasterChanged{Partition: testPartition, Node: "n2", Term: 1})
-	payload, answers := make([]byte, size), map[messages.Code]int{}
+	payload := make([]byte, size)
+	answers := map[messages.Code]int{}
 	submit := func(timeoutMs uint32) {
 		w.send(&call.Request{
 			Call: &messages.Call{Kind: "counter", Key: "a", Method: "Add", Payload: payload, TimeoutMs: timeoutMs},

@@ -49,12 +49,13 @@ func checkFields(expression string) (string, error) {
 	if err := checkDialect(fields); err != nil {
 		return "", err
 	}
-	if len(fields) != 5 && len(fields) != 6 || strings.HasPrefix(expression, "@") {
+	if (len(fields) != 5 && len(fields) != 6) || strings.HasPrefix(expression, "@") {
 		return expression, nil // the parser reports it
 	}
 	first := len(allFields) - len(fields)
 	for i := range fields {
-		f, items := allFields[first+i], strings.Split(fields[i], ",")
+		f := allFields[first+i]
+		items := strings.Split(fields[i], ",")
 		for j, item := range items {
 			var err error
 			items[j], err = f.check(item)

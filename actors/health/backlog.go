@@ -50,7 +50,9 @@ func addNewer(sum *messages.Backlog, n *messages.NewerActors) {
 		sum.Newer = slices.Insert(sum.GetNewer(), i, &messages.NewerActors{Kind: n.GetKind(), Running: n.GetRunning()})
 	}
 	o := sum.GetNewer()[i]
-	o.Count, o.Written, o.Running = o.GetCount()+n.GetCount(), max(o.GetWritten(), n.GetWritten()), min(o.GetRunning(), n.GetRunning())
+	o.Count = o.GetCount() + n.GetCount()
+	o.Written = max(o.GetWritten(), n.GetWritten())
+	o.Running = min(o.GetRunning(), n.GetRunning())
 }
 
 // Blocked returns why a master does not serve calls; empty if the master serves calls. Older programs

@@ -46,8 +46,10 @@ func Judge(in *Input) *messages.ClusterHealth {
 		}
 	}
 	masters := Masters(in.Reports)
-	v.Removable, v.Backlog = as.removable(masters), backlogOf(in.Table, masters)
-	wanted, takes := min(int(in.Table.GetReplicationFactor()), as.capacity()), as.receivers()
+	v.Removable = as.removable(masters)
+	v.Backlog = backlogOf(in.Table, masters)
+	wanted := min(int(in.Table.GetReplicationFactor()), as.capacity())
+	takes := as.receivers()
 	lost := ring.Lost(in.Table)
 	for _, a := range in.Table.GetAssignments() {
 		p := as.partition(a, masters[a.GetPartition()], wanted)
@@ -114,7 +116,8 @@ func (as *assessment) receivers() map[string]bool {
 
 // capacity counts the members that hold replicas or may receive some.
 func (as *assessment) capacity() int {
-	n, takes := 0, as.receivers()
+	n := 0
+	takes := as.receivers()
 	for _, m := range as.Table.GetMembers() {
 		id := m.GetNodeId()
 		switch ring.MemberState(as.Table, id).GetState() {
@@ -253,7 +256,7 @@ func (as *assessment) countExpected(a *messages.Assignment, takes map[string]boo
 		if !may || on(a.GetReplicas(), id) {
 			continue
 		}
-		if on(a.GetTarget(), id) || len(a.GetTarget()) == 0 && slices.Contains(planned, id) || as.replicas[id] == 0 {
+		if on(a.GetTarget(), id) || (len(a.GetTarget()) == 0 && slices.Contains(planned, id)) || as.replicas[id] == 0 {
 			as.member[id].Coming++
 		}
 	}

@@ -134,7 +134,8 @@ func TestJudge(t *testing.T) {
 		{"a master of level 1 uses another field", func() *Input {
 			in := cluster("abc", 3, "abc")
 			r := in.Reports["a"].GetReplicas()[0]
-			r.Current, r.CaughtUp = nil, ids(0, "ab")
+			r.Current = nil
+			r.CaughtUp = ids(0, "ab")
 			return in
 		}, "lose 0; p0 2/3 -c; c missing 1 expected 0"},
 	}

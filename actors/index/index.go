@@ -59,12 +59,14 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 		case slices.Contains(x.names, name):
 			return nil, fmt.Errorf("%s is given twice", name)
 		}
-		x.names, x.descriptors = append(x.names, name), append(x.descriptors, fd)
+		x.names = append(x.names, name)
+		x.descriptors = append(x.descriptors, fd)
 		x.Fields = append(x.Fields, &messages.IndexField{
 			Path: numbers, Type: int32(fd.Kind()), HasPresence: fd.HasPresence() || fd.IsList(), Repeated: fd.IsList(),
 		})
 	}
-	x.Name, x.ID = strings.Join(x.names, ","), ID(x.Fields)
+	x.Name = strings.Join(x.names, ",")
+	x.ID = ID(x.Fields)
 	return x, nil
 }
 
@@ -92,7 +94,9 @@ func resolve(
 		if fd.Cardinality() == protoreflect.Repeated && fd.Kind() != protoreflect.StringKind {
 			return "", nil, nil, fmt.Errorf("%s %w", fd.Name(), errRepeated)
 		}
-		names, numbers, message = append(names, string(fd.Name())), append(numbers, int32(fd.Number())), fd.Message()
+		names = append(names, string(fd.Name()))
+		numbers = append(numbers, int32(fd.Number()))
+		message = fd.Message()
 	}
 	return strings.Join(names, "."), numbers, fd, nil
 }
@@ -128,7 +132,8 @@ func Entry(id uint64, fields []*messages.IndexField, key string, state []byte) [
 // Unchanged reports whether two states certainly have the same entries. It allocates only for a list with elements.
 func Unchanged(fields []*messages.IndexField, before, after []byte) bool {
 	if len(fields) > 0 && fields[0].GetRepeated() {
-		a, b := elements(fields[0], before), elements(fields[0], after)
+		a := elements(fields[0], before)
+		b := elements(fields[0], after)
 		return slices.EqualFunc(a, b, bytes.Equal) && (len(a) == 0 || Unchanged(fields[1:], before, after))
 	}
 	for _, f := range fields {
@@ -150,7 +155,7 @@ func Cursor(entry []byte) string { return base64.RawURLEncoding.EncodeToString(e
 // ParseCursor reverses Cursor. The empty text is the start.
 func ParseCursor(text string) ([]byte, error) {
 	entry, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || text != "" && len(entry) <= IDBytes {
+	if err != nil || (text != "" && len(entry) <= IDBytes) {
 		return nil, fmt.Errorf("%.40q is not a cursor; with a filter, continue after the value of next in the previous page", text)
 	}
 	return entry, nil

@@ -231,7 +231,7 @@ func FuzzPlan(f *testing.F) {
 	x := must(New(stateType, "string", "inner.seen_at", "float", "enum"))
 	f.Fuzz(func(t *testing.T, filter string, state []byte) {
 		entry := Entry(x.ID, x.Fields, "key", state)
-		if r, err := Plan(stateType, []*Index{x}, filter, entry); err == nil && r.Contains(entry) || Key(entry) != "key" {
+		if r, err := Plan(stateType, []*Index{x}, filter, entry); (err == nil && r.Contains(entry)) || Key(entry) != "key" {
 			t.Errorf("the entry %x of %q is wrong, or follows itself", entry, x.Values(state))
 		}
 		x.Values(state)

@@ -50,7 +50,8 @@ func elements(f *messages.IndexField, state []byte) (list [][]byte) {
 		if !found {
 			break
 		}
-		list, state = append(list, element[:min(len(element), TextBytesMax+1)]), rest
+		list = append(list, element[:min(len(element), TextBytesMax+1)])
+		state = rest
 	}
 	slices.SortFunc(list, bytes.Compare)
 	return slices.CompactFunc(list, bytes.Equal)

@@ -8,7 +8,8 @@ import (
 )
 
 func TestListHasOneEntryForEachElement(t *testing.T) {
-	x, long := must(New(stateType, "inner.tags", "int32")), strings.Repeat("x", TextBytesMax+1)
+	x := must(New(stateType, "inner.tags", "int32"))
+	long := strings.Repeat("x", TextBytesMax+1)
 	state := stateOf(fmt.Sprintf(`{"int32": 5, "inner": {"tags": ["b", "a", "b", "", "%s1", "%[1]s2"]}}`, long))
 	entries := slices.Collect(Entries(x.ID, x.Fields, "key", state))
 	if len(entries) != 4 {
@@ -18,7 +19,8 @@ func TestListHasOneEntryForEachElement(t *testing.T) {
 		"inner.tags = a": "a 5", "inner.tags = b and int32 > 4": "b 5", "inner.tags = ''": " 5",
 		"inner.tags = c": "", "inner.tags = a and int32 > 5": "",
 	} {
-		r, got := must(Plan(stateType, []*Index{x}, filter, nil)), ""
+		r := must(Plan(stateType, []*Index{x}, filter, nil))
+		got := ""
 		for _, entry := range entries {
 			if r.Contains(entry) {
 				got += strings.Join(r.Index.Values(state), " ")
@@ -64,7 +66,8 @@ func TestUnchangedLists(t *testing.T) {
 			t.Errorf("from %s to %s: got %v", test.before, test.after, got)
 		}
 	}
-	before, after := stateOf(`{"int32": 1}`), stateOf(`{"int32": 2}`)
+	before := stateOf(`{"int32": 1}`)
+	after := stateOf(`{"int32": 2}`)
 	if n := testing.AllocsPerRun(10, func() { Unchanged(fields, before, after) }); n > 0 {
 		t.Errorf("empty lists cost %v allocations", n)
 	}

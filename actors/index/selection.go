@@ -115,7 +115,7 @@ func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
 func (b *Branch) start(after []byte, descending bool) error {
 	if len(after) > IDBytes {
 		rest, tagged := bytes.CutPrefix(after, b.tag)
-		if !tagged || b.tag == nil && !slices.ContainsFunc(b.Ranges, func(r Range) bool { return r.Contains(after) }) {
+		if !tagged || (b.tag == nil && !slices.ContainsFunc(b.Ranges, func(r Range) bool { return r.Contains(after) })) {
 			return errForeignCursor
 		}
 		last := slices.Concat(b.fixed, rest)

@@ -202,7 +202,8 @@ func (l *Loop) unpark() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.parked) > 0 {
-		l.queue, l.head = append(l.parked, l.queue[l.head:]...), 0
+		l.queue = append(l.parked, l.queue[l.head:]...)
+		l.head = 0
 		l.parked, l.urged = nil, false
 	} else if len(l.queue) == l.head {
 		l.urged = false

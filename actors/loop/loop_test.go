@@ -23,7 +23,8 @@ func TestHooksRunOncePerPass(t *testing.T) {
 
 func TestPickedOrderRepeats(t *testing.T) {
 	run := func(seed uint64) []int {
-		l, rng := New(), rand.New(rand.NewPCG(seed, 0))
+		l := New()
+		rng := rand.New(rand.NewPCG(seed, 0))
 		var order []int
 		for i := range 50 {
 			l.Schedule(func() { order = append(order, i) })
@@ -49,14 +50,17 @@ func TestPickedOrderRepeats(t *testing.T) {
 // A handler that blocks keeps only its own goroutine.
 func TestHandOff(t *testing.T) {
 	l := New()
-	entered, leave, left := make(chan struct{}), make(chan struct{}), make(chan bool)
+	entered := make(chan struct{})
+	leave := make(chan struct{})
+	left := make(chan bool)
 	l.Schedule(func() {
 		stay := l.EnterUser()
 		close(entered)
 		<-leave
 		left <- l.LeaveUser(stay)
 	})
-	first, second := make(chan bool), make(chan bool)
+	first := make(chan bool)
+	second := make(chan bool)
 	go func() { first <- l.Run() }()
 	<-entered
 	other := make(chan struct{})
@@ -101,7 +105,9 @@ func TestEngineHasPriority(t *testing.T) {
 	}
 
 	order = nil
-	entered, leave, left := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	leave := make(chan struct{})
+	left := make(chan struct{})
 	l.User().Schedule(func() {
 		stay := l.EnterUser()
 		close(entered)
@@ -127,7 +133,9 @@ func TestEngineHasPriority(t *testing.T) {
 // The first loop of a node must not wait for a handler that blocks another loop.
 func TestExclusiveRunsBesideUserCode(t *testing.T) {
 	l := New()
-	entered, leave, done := make(chan struct{}), make(chan struct{}), make(chan bool)
+	entered := make(chan struct{})
+	leave := make(chan struct{})
+	done := make(chan bool)
 	var order []string
 	l.Schedule(func() {
 		order = append(order, "engine")
@@ -152,7 +160,8 @@ func TestExclusiveRunsBesideUserCode(t *testing.T) {
 
 // A mailbox recovers from a panic, and then returns without a call of LeaveUser.
 func TestLoopSurvivesAnUnfinishedVisit(t *testing.T) {
-	l, ran := New(), false
+	l := New()
+	ran := false
 	l.Schedule(func() { l.EnterUser() })
 	l.Schedule(func() { ran = true })
 	l.Drain(nil)

@@ -326,7 +326,8 @@ func TestPartialRestoreServesNobody(t *testing.T) {
 	for i := range 40 {
 		from.call("N1", fmt.Sprintf("k%d", i), "Add", &counterpb.AddRequest{Delta: 1}, nil)
 	}
-	backup, p := from.save(), ring.Partition("counter", "k1", from.parts)
+	backup := from.save()
+	p := ring.Partition("counter", "k1", from.parts)
 	if len(backup[p]) < 2 {
 		t.Fatal("the backup has only one chunk")
 	}

@@ -32,7 +32,8 @@ func benchmarkEngine(b *testing.B, flying int) {
 		b.Fatal(err)
 	}
 	// open has the unanswered numbers of each partition, in order.
-	sequences, open := make([]uint64, 65), make([][]uint64, 65)
+	sequences := make([]uint64, 65)
+	open := make([][]uint64, 65)
 	started, done := 0, 0
 	var next func()
 	next = func() {

@@ -43,7 +43,8 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 		return
 	}
 	p.identities.SubmitIdentity(func(id *messages.Identity) {
-		id.ClusterId, id.Plan = plan.GetClusterId(), proto.CloneOf(plan)
+		id.ClusterId = plan.GetClusterId()
+		id.Plan = proto.CloneOf(plan)
 		if ring.SharesLogs(plan.GetTable()) {
 			id.Level = max(id.GetLevel(), feature.SharedLogs.Level()) // older programs would misread the rows
 		}

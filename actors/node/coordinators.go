@@ -67,9 +67,11 @@ func (c *coordinators) sendAll(ctx actor.Context, m any) {
 
 // tick sends a tick to the coordinators that have requests.
 func (c *coordinators) tick(root *actor.RootContext, m *call.Tick) {
-	pids, idle, loops := c.all(), c.idle, c.children.loops
+	pids := c.all()
+	idle, loops := c.idle, c.children.loops
 	for end := 0; end < len(pids); {
-		first, at := end, loops.indexOf(uint64(end))
+		first := end
+		at := loops.indexOf(uint64(end))
 		for end < len(pids) && loops.indexOf(uint64(end)) == at {
 			end++
 		}

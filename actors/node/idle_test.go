@@ -92,7 +92,8 @@ func TestIdleHeartbeats(t *testing.T) {
 			}
 			return all
 		}
-		before, frames := terms(), 0
+		before := terms()
+		frames := 0
 		w.lose = func(_ string, message any) bool {
 			if _, body, _ := actor.UnwrapEnvelope(message); body != nil {
 				if _, is := body.(*messages.RaftBatch); is {

@@ -108,7 +108,8 @@ func (l *localReplicas) overlaps(table *messages.Table, g protocol.GroupID) bool
 func (l *localReplicas) missingReports(v *view) []*messages.ReplicaReport {
 	var list []*messages.ReplicaReport
 	for _, a := range ring.Groups(v.table) {
-		g, wanted := protocol.GroupOf(a), v.assignedID(a)
+		g := protocol.GroupOf(a)
+		wanted := v.assignedID(a)
 		switch {
 		case wanted == 0 || l.rows[g].GetReplicaId() >= wanted:
 		case l.rows[g] != nil:

@@ -27,7 +27,8 @@ func (l *loops) divide(partitions uint32) { l.partitions.CompareAndSwap(0, uint6
 
 // indexOf returns the loop of a partition's coordinator, and of a group that starts at the partition.
 func (l *loops) indexOf(partition uint64) int {
-	further, partitions := uint64(len(l.all)-1), l.partitions.Load()
+	further := uint64(len(l.all) - 1)
+	partitions := l.partitions.Load()
 	if further == 0 || partitions == 0 || partition == ring.SystemPartition {
 		return 0
 	}

@@ -12,7 +12,8 @@ import (
 
 // createEmpty creates the first replica of a lost group, on an operator's request.
 func (r *root) createEmpty(m *recoverRequest) {
-	g, id := protocol.GroupOf(m.ask), m.ask.GetReplicaId()
+	g := protocol.GroupOf(m.ask)
+	id := m.ask.GetReplicaId()
 	switch {
 	case m.ask.GetClusterId() != r.clusterID:
 		m.reply(fmt.Errorf("this node belongs to cluster %s, not to %s", r.clusterID, m.ask.GetClusterId()))

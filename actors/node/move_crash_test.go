@@ -164,7 +164,8 @@ func TestFailedReplicaIsRemoved(t *testing.T) {
 	w.until("the group to move", func() bool { return w.moved(p, ids...) })
 	w.decree(func(table *messages.Table) {
 		a := table.Assignments[p]
-		a.Replicas, a.Target = a.GetTarget(), nil
+		a.Replicas = a.GetTarget()
+		a.Target = nil
 	})
 	w.until("N1 to remove the failed replica", func() bool { return w.holds("N1")[p] == 0 })
 	if got := failed(); got != "" {

@@ -56,7 +56,9 @@ func Start(cfg Config) (*Node, error) {
 	// The second seed is "node" in ASCII. It separates this stream from others with the same
 	// Config.Seed.
 	r := newRoot(cfg, n.gateway, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
-	n.idleTicks, n.costs, n.purges = r.host.RestTicks(), r.host.Costs(), r.purges
+	n.idleTicks = r.host.RestTicks()
+	n.costs = r.host.Costs()
+	n.purges = r.purges
 	cfg.Loop.AtPassStart(r.host.StartOfPass)
 	cfg.Loop.AtPassEnd(r.host.EndOfPass)
 	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return r }, call.OnLoop(cfg.Loop)), ringowner.NodeName)

@@ -99,7 +99,7 @@ type wire struct {
 
 func (p wire) SendUserMessage(pid *actor.PID, message any) {
 	m := p.w.nodes[p.to]
-	if m == nil || m.down || p.w.lose != nil && p.w.lose(p.to, message) {
+	if m == nil || m.down || (p.w.lose != nil && p.w.lose(p.to, message)) {
 		return
 	}
 	if process, ok := m.system.ProcessRegistry.GetLocal(pid.GetId()); ok {
@@ -126,7 +126,8 @@ func newWorldAt(t testing.TB, level uint32, n int, partitions uint32, limits rep
 	w := &world{t: t, now: 1e18, nodes: map[string]*member{}, limits: limits, parts: partitions, levels: map[string]uint32{}}
 	for i := range n {
 		id := fmt.Sprintf("N%d", i+1)
-		w.order, w.levels[id] = append(w.order, id), level
+		w.order = append(w.order, id)
+		w.levels[id] = level
 	}
 	for _, id := range w.order {
 		w.nodes[id] = &member{disk: newDisk(id, "n"+id[1:])}
@@ -203,7 +204,9 @@ func quietSystem() *actor.ActorSystem {
 func (w *world) start(id string, n int) {
 	w.t.Helper()
 	m := w.nodes[id]
-	m.system, m.loop, m.down = quietSystem(), loop.New(), false
+	m.system = quietSystem()
+	m.loop = loop.New()
+	m.down = false
 	m.system.ProcessRegistry.Address = id
 	m.system.ProcessRegistry.RegisterAddressResolver(func(pid *actor.PID) (actor.Process, bool) {
 		return wire{w, pid.GetAddress()}, true
@@ -331,7 +334,8 @@ func TestThreeNodes(t *testing.T) {
 	w.until("a formed cluster with a master for each partition", w.mastered)
 	for i := range 30 {
 		key := fmt.Sprintf("k%d", i%10)
-		if got, want := w.value(w.call(w.order[i%3], key, "Add", &counterpb.AddRequest{Delta: 1}, nil)), int64(i/10+1); got != want {
+		want := int64(i/10 + 1)
+		if got := w.value(w.call(w.order[i%3], key, "Add", &counterpb.AddRequest{Delta: 1}, nil)); got != want {
 			t.Fatalf("add %d to %s: %d, want %d", i, key, got, want)
 		}
 	}

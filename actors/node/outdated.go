@@ -47,7 +47,8 @@ func (e *OldCopyError) Error() string {
 func (r *root) rejectIdentity(why *OldCopyError) {
 	r.identityRejected = true
 	r.host.Silence()
-	why.Boot, why.Synced = r.cfg.Self.GetBoot(), r.cfg.SyncedAtStart
+	why.Boot = r.cfg.Self.GetBoot()
+	why.Synced = r.cfg.SyncedAtStart
 	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Condemned = why.Error() }, func(error) {
 		r.gateway.send(&identityRejection{why})
 	})

@@ -119,7 +119,9 @@ func (p *peerRecords) answer(node string, m *messages.MemoryAsk) *messages.Memor
 func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	boot, processID, synced := frame.GetBoot(), frame.GetLife(), frame.GetSynced()
+	boot := frame.GetBoot()
+	processID := frame.GetLife()
+	synced := frame.GetSynced()
 	if boot == 0 {
 		return false // its program does not number its writes
 	}
@@ -149,7 +151,8 @@ func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool
 
 // warnOutdated informs a node that its frames are outdated, at most once a second.
 func (p *peerRecords) warnOutdated(node string, m *peerRecord) {
-	tick, table := p.shared.tick().Number, p.gateway.table.Load()
+	tick := p.shared.tick().Number
+	table := p.gateway.table.Load()
 	if m.warned != 0 && tick < m.warned+p.shared.clock.perSecond {
 		return
 	}

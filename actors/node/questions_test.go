@@ -407,7 +407,8 @@ func TestOutcome(t *testing.T) {
 		if !first {
 			ran = w.submit(w.masterOf(p), noteCall("a", n))
 		}
-		out, code := answer(w, asked, &messages.OutcomeOf{}), w.await(ran).GetCode()
+		out := answer(w, asked, &messages.OutcomeOf{})
+		code := w.await(ran).GetCode()
 		switch {
 		case first && (code != messages.Code_CODE_OK ||
 			out.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || out.GetIndex() != ran.GetIndex()):

@@ -75,7 +75,8 @@ const roleLoading = "loading"
 func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
 	var failure error
-	self, waiting := ctx.Self(), len(r.local.groups)+1
+	self := ctx.Self()
+	waiting := len(r.local.groups) + 1
 	add := func(c *messages.CopyReport, err error) {
 		failure = cmp.Or(failure, err)
 		if c != nil {

@@ -71,7 +71,7 @@ const askEveryTicks = 4
 
 // continueCheck repeats unanswered requests, and starts the replicas when RejoinWait has passed.
 func (r *root) continueCheck(ctx actor.Context) {
-	if !r.check.on || r.identityRejected || r.clock.number%askEveryTicks != 0 && !r.check.waiting {
+	if !r.check.on || r.identityRejected || (r.clock.number%askEveryTicks != 0 && !r.check.waiting) {
 		return
 	}
 	if r.clock.number%askEveryTicks == 0 {

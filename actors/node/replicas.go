@@ -51,7 +51,8 @@ func (r *root) createMissingReplicas() {
 		return
 	}
 	for _, a := range ring.Groups(r.table) {
-		g, wanted := protocol.GroupOf(a), r.assignedID(a)
+		g := protocol.GroupOf(a)
+		wanted := r.assignedID(a)
 		if wanted == 0 || r.local.overlaps(r.table, g) {
 			continue
 		}

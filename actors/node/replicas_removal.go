@@ -16,7 +16,8 @@ import (
 // its rows. If the table lists it again, that decision is newer than the group's answer:
 // the master will add the replica again.
 func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
-	g, id := protocol.GroupID(m.Partition), m.ReplicaID
+	g := protocol.GroupID(m.Partition)
+	id := m.ReplicaID
 	if r.isListed(g, id) {
 		fault.Reached(r.cfg.Faults, "a replica was listed again just before its removal")
 	}

@@ -129,7 +129,8 @@ func TestReplicaMoves(t *testing.T) {
 	}
 	w.decree(func(table *messages.Table) {
 		a := table.Assignments[p]
-		a.Replicas, a.Target = a.GetTarget(), nil
+		a.Replicas = a.GetTarget()
+		a.Target = nil
 	})
 	w.until("N1 to remove its replica", func() bool { return w.holds("N1")[p] == 0 })
 	if id, err := replica.Tombstone(w.nodes["N1"].disk, p); err != nil || id != old {

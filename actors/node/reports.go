@@ -39,7 +39,8 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 	c.round, c.began, c.totals, c.waiting = c.round+1, c.clock.number, totals, 0
 	c.reports = c.local.missingReports(c.view)
 	for _, g := range c.local.groups {
-		id, others := c.local.rows[g].GetReplicaId(), c.local.rows[g].GetOthers()
+		id := c.local.rows[g].GetReplicaId()
+		others := c.local.rows[g].GetOthers()
 		if why, failed := c.local.failures[g]; failed {
 			c.reports = append(c.reports, &messages.ReplicaReport{
 				Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why.reason, Diverged: why.diverged,
@@ -92,12 +93,14 @@ func (c *reportCollector) finish() {
 // asks other nodes in turn to relay the report: one broken link does not make a node
 // dead.
 func (r *root) startReport(ctx actor.Context) {
-	system, self := r.cfg.System.Root, ctx.Self()
+	system := r.cfg.System.Root
+	self := ctx.Self()
 	r.reports.gather(ctx, true, func(reports []*messages.ReplicaReport) {
 		report := &messages.NodeReport{
 			Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable(),
 		}
-		report.Damage, report.TakesChanges = r.host.DamageReport(), true
+		report.Damage = r.host.DamageReport()
+		report.TakesChanges = true
 		owner := r.owner()
 		var reached []string
 		if owner != r.nodeID && !r.up[owner] {

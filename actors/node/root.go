@@ -86,7 +86,9 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		cfg.Self.Life = processID
 	}
 	cfg.Self.Loops = uint32(len(cfg.GroupLoops))
-	v, clock, local := newView(cfg.Self.GetNodeId()), newClock(cfg.TickInterval), newLocalReplicas()
+	v := newView(cfg.Self.GetNodeId())
+	clock := newClock(cfg.TickInterval)
+	local := newLocalReplicas()
 	shared := &sharedView{view: v, local: local, clock: clock}
 	r := &root{
 		children: children{loops: &loops{all: append([]*loop.Loop{cfg.Loop}, cfg.GroupLoops...)}, logger: cfg.Logger},
@@ -253,7 +255,8 @@ func (r *root) start(ctx actor.Context) {
 	if !r.checking() {
 		r.cfg.Checked()
 	}
-	system, self := r.cfg.System.Root, ctx.Self()
+	system := r.cfg.System.Root
+	self := ctx.Self()
 	r.spawn(ctx, bootstrap.Name, r.props(r.cfg.Loop, bootstrap.Producer(bootstrap.Config{
 		Self: r.cfg.Self, Ports: ports{
 			nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) },
@@ -302,7 +305,10 @@ func marker(synced func() uint64, boot, processID uint64) func(*messages.RaftBat
 	if synced == nil {
 		return nil
 	}
-	return func(frame *messages.RaftBatch) { frame.Boot, frame.Life, frame.Synced = boot, processID, synced() }
+	return func(frame *messages.RaftBatch) {
+		frame.Boot, frame.Life = boot, processID
+		frame.Synced = synced()
+	}
 }
 
 func (r *root) onFormed(ctx actor.Context, f *formed) {

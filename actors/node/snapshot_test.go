@@ -78,7 +78,8 @@ func behind(t *testing.T, limits replica.Limits) *world {
 // equal reports whether N1 has the same data as N2, and nothing else.
 func (w *world) equal(t *testing.T) bool {
 	for p := range uint64(w.parts + 1) {
-		a, b := w.nodes["N1"].disk.holds(t, p), w.nodes["N2"].disk.holds(t, p)
+		a := w.nodes["N1"].disk.holds(t, p)
+		b := w.nodes["N2"].disk.holds(t, p)
 		if a.applied.GetIndex() != b.applied.GetIndex() || !maps.Equal(a.rows, b.rows) || a.stray+b.stray > 0 {
 			return false
 		}
@@ -147,7 +148,7 @@ func TestSnapshotCrashAtEveryWrite(t *testing.T) {
 				partly++
 			}
 			stayed := now.applied.GetIndex() == before[p].applied.GetIndex()
-			if stayed && (!maps.Equal(now.rows, before[p].rows) || now.log < before[p].log) ||
+			if (stayed && (!maps.Equal(now.rows, before[p].rows) || now.log < before[p].log)) ||
 				now.truncated.GetIndex() > now.applied.GetIndex() {
 				t.Errorf("write %d: partition %d lost a part of the old state: %d of %d rows, %d of %d entries",
 					n, p, len(now.rows), len(before[p].rows), now.log, before[p].log)
@@ -283,7 +284,8 @@ func TestSnapshotBringsSessions(t *testing.T) {
 	for i := 0; key == ""; i++ {
 		r := w.call("N2", fmt.Sprintf("alice%d", i), "Add", &counterpb.AddRequest{Delta: 1}, nil)
 		if masters(r.GetPartition()) == "N1" {
-			key, partition = fmt.Sprintf("alice%d", i), r.GetPartition()
+			key = fmt.Sprintf("alice%d", i)
+			partition = r.GetPartition()
 		}
 	}
 	w.down("N1")
@@ -438,7 +440,7 @@ func TestSnapshotContinuesAfterRestart(t *testing.T) {
 func (m *memory) staged() map[string][]byte {
 	found := map[string][]byte{}
 	for key, value := range m.All() {
-		if key[0] == 0x02 && key[len(key)-1] == 'i' || key[0] == 0x04 && !m.hasChild(key) {
+		if (key[0] == 0x02 && key[len(key)-1] == 'i') || (key[0] == 0x04 && !m.hasChild(key)) {
 			found[key] = value
 		}
 	}

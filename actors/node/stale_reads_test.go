@@ -56,7 +56,8 @@ func TestStaleReads(t *testing.T) {
 			w.ticks(1 + rng.IntN(3))
 		default:
 			lag := uint32(rng.IntN(300) + 1)
-			at, asked := w.order[rng.IntN(3)], w.now
+			at := w.order[rng.IntN(3)]
+			asked := w.now
 			before := w.nodes[at].ranTurns("diary/" + key)
 			r := w.await(w.submit(at, tallyCall(key, lag, index[key])))
 			got := countOf(t, r)
@@ -78,7 +79,8 @@ func TestStaleReads(t *testing.T) {
 			if at != w.masterOf(p) && w.nodes[at].ranTurns("diary/"+key) != before {
 				t.Fatalf("a stale read ran as a turn")
 			}
-			seen[key], index[key] = got, r.GetIndex()
+			seen[key] = got
+			index[key] = r.GetIndex()
 		}
 	}
 }

@@ -36,7 +36,8 @@ func (r *root) answerStatus(ctx actor.Context, m *statusRequest) {
 			Standing: ring.MemberState(r.table, r.nodeID), Former: r.former,
 			Health: r.health.current(),
 		}
-		s.BlockingDisks, s.Damage = r.host.BlockingDisks(), r.host.DamageReport()
+		s.BlockingDisks = r.host.BlockingDisks()
+		s.Damage = r.host.DamageReport()
 		s.Missing, s.Lacks = r.health.lacks()
 		s.Coordinators = r.coordinators.count()
 		for _, ms := range r.masters {

@@ -75,7 +75,8 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	if table == nil {
 		return
 	}
-	before, partitions := r.table, int(table.GetPartitionCount())+1
+	before := r.table
+	partitions := int(table.GetPartitionCount()) + 1
 	r.loops.divide(table.GetPartitionCount())
 	r.shared.change(func() {
 		r.table = table

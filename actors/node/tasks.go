@@ -85,7 +85,9 @@ func (n *Node) Tasks(q TaskQuery, reply func(*Tasks)) { n.send(&tasksRequest{q, 
 func (n *Node) FinishTasks(done func()) { n.send(&finishTasks{done}) }
 
 func (r *root) onTasks(m *tasksRequest) {
-	q, counts, tasks := call.TaskQuery(m.query), call.TaskCounts{}, &Tasks{Stalled: r.host.StalledTasks()}
+	q := call.TaskQuery(m.query)
+	counts := call.TaskCounts{}
+	tasks := &Tasks{Stalled: r.host.StalledTasks()}
 	if q.Limit <= 0 && q.Key == "" {
 		r.host.CountTasks(counts)
 	} else {

@@ -52,7 +52,10 @@ func (r *root) catchUp(ctx actor.Context) {
 func (r *root) onTick(ctx actor.Context) {
 	passed := r.gateway.ticks.Load()
 	for r.clock.number < passed {
-		r.shared.change(func() { r.clock.number, r.clock.now = r.clock.number+1, r.cfg.Steady() })
+		r.shared.change(func() {
+			r.clock.now = r.cfg.Steady()
+			r.clock.number++
+		})
 		m := r.clock.tick()
 		// The root supervises its children by ticks, too.
 		ctx.Send(ctx.Self(), m)

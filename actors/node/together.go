@@ -49,7 +49,8 @@ const (
 
 // readTogether answers a messages.ReadTogether.
 func (g *gateway) readTogether(req *call.Request) {
-	queries, table := req.Call.GetQuestion().GetTogether().GetQueries(), g.table.Load()
+	queries := req.Call.GetQuestion().GetTogether().GetQueries()
+	table := g.table.Load()
 	switch {
 	case len(queries) == 0 || len(queries) > protocol.TogetherQueriesMax:
 		req.Finish(&messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
@@ -82,7 +83,8 @@ func (r *togetherRead) lock() {
 	}
 	r.attempted = now
 	lock := &messages.ReadLock{Began: r.began, LeaseMs: uint32(min(r.lease, left).Milliseconds())}
-	c, calls := r.req.Call, make([]*messages.Call, len(r.queries))
+	c := r.req.Call
+	calls := make([]*messages.Call, len(r.queries))
 	for i, q := range r.queries {
 		calls[i] = &messages.Call{
 			Kind: q.GetKind(), Key: q.GetKey(), Method: q.GetMethod(), Payload: q.GetPayload(), Query: true,
@@ -129,7 +131,8 @@ func (r *togetherRead) unlock(replies []*messages.Reply) {
 
 // submitAll submits some calls, and passes their replies to then.
 func (r *togetherRead) submitAll(calls []*messages.Call, then func([]*messages.Reply)) {
-	replies, ended := make([]*messages.Reply, len(calls)), &atomic.Int32{}
+	replies := make([]*messages.Reply, len(calls))
+	ended := &atomic.Int32{}
 	for i, c := range calls {
 		r.gateway.submit(c, func(reply *messages.Reply) {
 			replies[i] = reply

@@ -30,7 +30,8 @@ func (r *root) prepare(ctx actor.Context) {
 	}
 	r.marked = level
 	fault.Here(r.cfg.Faults, "node.prepare")
-	system, self := r.cfg.System.Root, ctx.Self()
+	system := r.cfg.System.Root
+	self := ctx.Self()
 	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Level = max(id.GetLevel(), level) }, func(err error) {
 		if err == nil { // a store that fails reports this itself
 			system.Send(self, &prepared{level})

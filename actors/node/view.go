@@ -144,8 +144,12 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 			}
 			if i < len(report.GetFigures()) {
 				f := report.GetFigures()[i]
-				part.LiveActors, part.SendsWaiting, part.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()
-				part.Turns, part.Reads, part.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
+				part.LiveActors = f.GetLiveActors()
+				part.SendsWaiting = f.GetSendsWaiting()
+				part.WorksOpen = f.GetWorksOpen()
+				part.Turns = f.GetTurns()
+				part.Reads = f.GetReads()
+				part.Bytes = f.GetBytes()
 			}
 			for _, a := range report.GetTroubled() {
 				if ring.Partition(a.GetKind(), a.GetKey(), v.table.GetPartitionCount()) == part.GetPartition() {

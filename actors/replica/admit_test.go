@@ -54,7 +54,8 @@ func TestCallersDoNotKeepSendsOut(t *testing.T) {
 		}
 		return taken
 	}
-	if c, s := wait(calls), wait(sends); c != most || s != most {
+	c := wait(calls)
+	if s := wait(sends); c != most || s != most {
 		t.Errorf("%d calls and %d sends were taken, want %d of each", c, s, most)
 	}
 	g.lost = nil
@@ -64,7 +65,8 @@ func TestCallersDoNotKeepSendsOut(t *testing.T) {
 		g.ticks(1)
 	}
 	for i := range most {
-		if c, s := calls[i]().GetCode(), sends[i]().GetCode(); c != messages.Code_CODE_OK || s != messages.Code_CODE_OK {
+		c := calls[i]().GetCode()
+		if s := sends[i]().GetCode(); c != messages.Code_CODE_OK || s != messages.Code_CODE_OK {
 			t.Errorf("call and send %d are answered %v and %v", i, c, s)
 		}
 	}

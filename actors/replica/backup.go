@@ -47,7 +47,8 @@ type Restore struct {
 func WhileRestoring(table *messages.Table) string { return apply.WhileRestoring(table) }
 
 func (r *Replica) hold(h *Hold) {
-	number, problem := max(h.Partition, r.env.Group.First()), master.NotMaster
+	number := max(h.Partition, r.env.Group.First())
+	problem := master.NotMaster
 	if m := r.master(); m != nil {
 		problem = m.Hold(number, h.ID, h.Most, h.Reply)
 	}
@@ -57,7 +58,8 @@ func (r *Replica) hold(h *Hold) {
 }
 
 func (r *Replica) release(u *Release) {
-	number, term := max(u.Partition, r.env.Group.First()), r.env.Term
+	number := max(u.Partition, r.env.Group.First())
+	term := r.env.Term
 	reply := func(problem string) {
 		u.Reply(&messages.HeldPartition{Partition: number, Term: term, Problem: problem})
 	}

@@ -15,7 +15,8 @@ import (
 func TestQueuedHeartbeatsRepeatNoEntries(t *testing.T) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.add("x")
-	master, node := g.master(), g.slaveNode()
+	master := g.master()
+	node := g.slaveNode()
 	slave := g.nodes[node].host.replicas[groupPartition]
 	g.cut(g.masterNode(), node, true)
 	g.add("x")

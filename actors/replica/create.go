@@ -51,7 +51,9 @@ func CreateEmpty(row *messages.ReplicaRow, m *messages.EmptyGroup, epoch uint64)
 		return rows.Emptied(time.Unix(0, m.GetTime()), slices.Sorted(slices.Values(receivers[offset])))
 	}
 	applied := part(0)
-	applied.Voters, applied.Peers, applied.TableEpoch = []uint64{row.GetReplicaId()}, row.GetPeers(), epoch
+	applied.Voters = []uint64{row.GetReplicaId()}
+	applied.Peers = row.GetPeers()
+	applied.TableEpoch = epoch
 	for i := range row.GetOthers() {
 		other := part(i + 1)
 		other.Index, other.Term = 0, 0 // those of the group apply

@@ -112,14 +112,16 @@ func TestErrorsOfAMasterThatWasCutOff(t *testing.T) {
 				t.Fatalf("Add at the new master: %v", got)
 			}
 			g.nodes[name].up = true
-			first, repeated := request(old, c), request(old, c)
+			first := request(old, c)
+			repeated := request(old, c)
 			g.passes()
 			if first() != nil || repeated() != nil {
 				t.Fatalf("the old master answers %v and %v without a majority", first(), repeated())
 			}
 			g.heal()
 			g.until("an answer of the old master", func() bool { return first() != nil && repeated() != nil })
-			if a, b := first().GetCode(), repeated().GetCode(); a != messages.Code_CODE_NOT_MASTER || b != a {
+			a := first().GetCode()
+			if b := repeated().GetCode(); a != messages.Code_CODE_NOT_MASTER || b != a {
 				t.Errorf("the old master says %v and %v, want NOT_MASTER", a, b)
 			}
 		})
@@ -132,7 +134,8 @@ func TestRepeatedRequestAtAnOlderProgram(t *testing.T) {
 	g := newGroup(t, 1, 1, Limits{})
 	g.define()
 	g.until("a master", func() bool { return g.master() != nil })
-	add, take := command(t, "x", "Add", 5, 1), command(t, "x", "Take", 2, 2)
+	add := command(t, "x", "Add", 5, 1)
+	take := command(t, "x", "Take", 2, 2)
 	for _, c := range []*messages.Call{add, take} {
 		if got := askMaster(g, c); got.GetCode() != messages.Code_CODE_OK {
 			t.Fatalf("%s: %v", c.GetMethod(), got)

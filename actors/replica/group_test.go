@@ -171,7 +171,10 @@ func (g *testGroup) settleTable() {
 	}
 	if slices.Equal(rep.GetVoters(), idsOf(a.GetTarget())) {
 		g.note("the move is complete")
-		g.change(func(a *messages.Assignment) { a.Replicas, a.Target = a.GetTarget(), nil })
+		g.change(func(a *messages.Assignment) {
+			a.Replicas = a.GetTarget()
+			a.Target = nil
+		})
 	}
 }
 
@@ -194,7 +197,7 @@ func (l link) SendUserMessage(pid *actor.PID, message any) {
 	g := l.from.g
 	to := g.nodes[l.to]
 	if to == nil || !to.up || !l.from.up || l.from.life != l.fromLife ||
-		g.cuts[l.from.id+">"+l.to] || g.lost != nil && g.lost(l.from.id, l.to, message) {
+		g.cuts[l.from.id+">"+l.to] || (g.lost != nil && g.lost(l.from.id, l.to, message)) {
 		return
 	}
 	if process, ok := to.system.ProcessRegistry.GetLocal(pid.GetId()); ok {

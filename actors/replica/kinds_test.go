@@ -45,7 +45,8 @@ func (g *testGroup) upgrade(upgraded string, spawn func(func())) {
 	for _, id := range g.order {
 		cfg := &g.nodes[id].host.node.Cfg
 		if id == upgraded {
-			cfg.Behaviors["coupon"], cfg.Work = coupon(), spawn
+			cfg.Behaviors["coupon"] = coupon()
+			cfg.Work = spawn
 		}
 		cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(g.nodes[node].host.node.Cfg.Behaviors)) }
 	}

@@ -187,7 +187,8 @@ func TestFollowedActorsShareARound(t *testing.T) {
 	g.add("x")
 	g.ticks(2)
 	master := g.master()
-	node, before := g.nodes[g.masterNode()], master.member.LastIndex()
+	node := g.nodes[g.masterNode()]
+	before := master.member.LastIndex()
 	send := func(key string, c *messages.Call) func() *messages.Reply {
 		c.Kind, c.Key = "counter", key
 		return g.try(c)
@@ -225,7 +226,8 @@ func TestPollsPassAFullPartition(t *testing.T) {
 	g.add("x")
 	get := func() *messages.Call { return &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true} }
 	g.try(get())
-	refused, poll := g.try(get()), g.try(pollOf(&protocol.LiveCursor{}, 0))
+	refused := g.try(get())
+	poll := g.try(pollOf(&protocol.LiveCursor{}, 0))
 	if g.answerOf(refused).GetCode() != messages.Code_CODE_OVERLOADED || g.answerOf(poll).GetCode() != messages.Code_CODE_OK {
 		t.Errorf("the query got %v, the poll %v; want a refusal and a value", refused(), poll())
 	}

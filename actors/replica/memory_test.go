@@ -23,7 +23,8 @@ func TestActiveActorsShareTheNodesMemory(t *testing.T) {
 			g.until("the reply", func() bool { return reply().GetCode() == messages.Code_CODE_OK })
 		}
 	}
-	if idle, busy := replicas[1].report(false).GetLiveActors(), replicas[2].report(false).GetLiveActors(); idle != 0 || busy != fit {
+	idle := replicas[1].report(false).GetLiveActors()
+	if busy := replicas[2].report(false).GetLiveActors(); idle != 0 || busy != fit {
 		t.Errorf("the idle group has %d active actors and the busy one %d, want 0 and %d", idle, busy, fit)
 	}
 }

@@ -274,7 +274,7 @@ func TestLeftoverFindsItsGroup(t *testing.T) {
 		})
 		g.table.NextReplicaId++
 	}
-	g.lost = func(from, to string, _ any) bool { return from == "D" || to == "D" && g.nodes["D"].row != nil }
+	g.lost = func(from, to string, _ any) bool { return from == "D" || (to == "D" && g.nodes["D"].row != nil) }
 	toD()
 	g.until("a copy on D", func() bool { return g.nodes["D"].row != nil })
 	toD()

@@ -65,7 +65,7 @@ func hasEntries(t *testing.T, frames []byte) (has bool) {
 func (g *testGroup) endsChange(node string) (found bool) {
 	err := consensus.EachEntry(g.nodes[node].disk, groupPartition, 0, func(e *pb.Entry) error {
 		cc := &pb.ConfChangeV2{}
-		found = found || e.GetType() == pb.EntryConfChangeV2 && proto.Unmarshal(e.GetData(), cc) == nil && cc.LeaveJoint()
+		found = found || (e.GetType() == pb.EntryConfChangeV2 && proto.Unmarshal(e.GetData(), cc) == nil && cc.LeaveJoint())
 		return nil
 	})
 	if err != nil {
@@ -119,7 +119,7 @@ func learnerAhead(t *failing, defect string) {
 		g.editFrame(message, func(m *pb.Message) bool {
 			entries := m.GetEntries()
 			after := len(entries) > 0 && entries[len(entries)-1].GetIndex() > change
-			return to == "D" && m.GetCommit() < change || to != "D" && !after
+			return (to == "D" && m.GetCommit() < change) || (to != "D" && !after)
 		})
 		return false
 	}

@@ -12,7 +12,8 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.add("x")
 	g.ticks(5)
-	master, slave := g.master(), g.nodes[g.slaveNode()].host.replicas[groupPartition]
+	master := g.master()
+	slave := g.nodes[g.slaveNode()].host.replicas[groupPartition]
 	withoutMastersDisk := func() {
 		for range 20 {
 			for _, id := range g.order {

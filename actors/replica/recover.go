@@ -51,7 +51,8 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 		c.Outgoing = append(c.Outgoing, &messages.ReplicaAddress{ReplicaId: id, NodeId: nodes[id]})
 	}
 	err = consensus.EachEntry(s, protocol.GroupID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
-		c.LastIndex, c.LastTerm = e.GetIndex(), e.GetTerm()
+		c.LastIndex = e.GetIndex()
+		c.LastTerm = e.GetTerm()
 		c.LastTime = max(c.LastTime, consensus.EffectsTime(e))
 		return nil
 	})
@@ -88,16 +89,19 @@ const lostAtomicMax = 1 << 40
 
 // recovery is the write that makes a replica the only voter.
 func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
-	p, id := row.GetPartition(), row.GetReplicaId()
+	p := row.GetPartition()
+	id := row.GetReplicaId()
 	meta, err := consensus.ReadMeta(h.node.Cfg.Store, protocol.GroupID(p))
 	if err != nil {
 		return nil, nil, err
 	}
 	applied, truncated, hs := meta.Applied, meta.Truncated, meta.Hard
 	w := &rows.Write{Sync: true}
-	lastIndex, lastTerm := truncated.GetIndex(), truncated.GetTerm()
+	lastIndex := truncated.GetIndex()
+	lastTerm := truncated.GetTerm()
 	err = consensus.EachEntry(h.node.Cfg.Store, protocol.GroupID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
-		lastIndex, lastTerm = e.GetIndex(), e.GetTerm()
+		lastIndex = e.GetIndex()
+		lastTerm = e.GetTerm()
 		if e.GetType() != pb.EntryNormal && e.GetIndex() > applied.GetIndex() {
 			void := &pb.Entry{Index: new(e.GetIndex()), Term: new(e.GetTerm()), Type: pb.EntryNormal.Enum()}
 			w.Ops = append(w.Ops, consensus.PutEntry(protocol.GroupID(p), void))
@@ -117,7 +121,8 @@ func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (
 	self := []*messages.ReplicaAddress{{ReplicaId: id, NodeId: h.node.Cfg.NodeID}}
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
 	consensus.WithConfState(applied, &pb.ConfState{Voters: []uint64{id}})
-	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
+	applied.Peers = self
+	applied.TableEpoch = max(applied.GetTableEpoch(), m.GetEpoch())
 	if h.node.Writes(feature.RecoveryMarks) {
 		applied.RecoveredIndex = lastIndex
 		if !h.node.Writes(feature.Histories) {
@@ -128,7 +133,8 @@ func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (
 	term := max(hs.GetTerm()+1, m.GetTerm())
 	if kept := int(m.GetOthers()) + 1; m.Others != nil && kept < rows.Count(applied) {
 		from, to := rows.GroupSpan(applied.GetGeneration(), p+uint64(kept), rows.Count(applied)-kept)
-		w.Ops, applied.Others = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}), applied.GetOthers()[:kept-1]
+		w.Ops = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to})
+		applied.Others = applied.GetOthers()[:kept-1]
 	}
 	alone.Others = uint32(len(applied.GetOthers()))
 	if alone.GetOthers() > 0 && h.node.Cfg.Table != nil {

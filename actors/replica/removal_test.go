@@ -19,9 +19,11 @@ func TestOldTableLetsNobodyGo(t *testing.T) {
 		g.defect = defect
 		g.add("k")
 		g.ticks(10)
-		old, id := g.table, g.table.GetNextReplicaId()
+		old := g.table
+		id := g.table.GetNextReplicaId()
 		between := proto.CloneOf(old)
-		between.Epoch, between.NextReplicaId = old.GetEpoch()+1, id+1
+		between.Epoch = old.GetEpoch() + 1
+		between.NextReplicaId = id + 1
 		a := between.GetAssignments()[groupPartition]
 		a.Target = append(slices.Clone(a.GetReplicas()), &messages.ReplicaAddress{ReplicaId: id, NodeId: "D"})
 		newest := proto.CloneOf(between)

@@ -26,7 +26,8 @@ func docBehavior() *actors.Behavior {
 	pages := actors.NewBucket[*counterpb.Count]("pages")
 	return actors.Define("doc", actors.Index("version"),
 		actors.On(add, func(tx *actors.Tx[*messages.ListedActor], m *counterpb.AddRequest) (*counterpb.Count, error) {
-			tx.State.Version, tx.State.State = tx.State.GetVersion()+1, make([]byte, 2000)
+			tx.State.Version = tx.State.GetVersion() + 1
+			tx.State.State = make([]byte, 2000)
 			count := &counterpb.Count{Value: int64(tx.State.GetVersion())}
 			pages.Put(tx, fmt.Sprint(count.GetValue()%3), count)
 			tx.Emit(count)
@@ -162,7 +163,8 @@ func (g *docGroup) wantRepaired() {
 	}
 	g.write("c") // damage can delay the expiry of events until the next write of rows
 	g.settle()
-	want, events := g.rowsOf(g.masterNode()), g.master().state.Base.GetEvents()
+	want := g.rowsOf(g.masterNode())
+	events := g.master().state.Base.GetEvents()
 	for _, id := range g.running() {
 		if got := g.rowsOf(id); !maps.EqualFunc(got, want, bytes.Equal) || g.replica(id).state.Base.GetEvents() != events {
 			g.t.Fatalf("the rows of %s differ from the master's:\n%q\n%q",

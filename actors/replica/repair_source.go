@@ -91,7 +91,8 @@ func (r *rangeReader) read(wanted *messages.RowRange) error {
 	end := func(key []byte) {
 		part.To = key
 		if bytes.Compare(part.GetFrom(), key) < 0 {
-			r.response.Ranges, r.rows = append(r.response.Ranges, part), r.rows-1
+			r.response.Ranges = append(r.response.Ranges, part)
+			r.rows--
 		}
 	}
 	err := rows.ScanAround(r.view.Scan, from, to, false, func(key, value []byte) error {
@@ -100,7 +101,8 @@ func (r *rangeReader) read(wanted *messages.RowRange) error {
 			end(key)
 			return rows.ErrStop
 		}
-		part.Keys, part.Values = append(part.Keys, key), append(part.Values, bytes.Clone(value))
+		part.Keys = append(part.Keys, key)
+		part.Values = append(part.Values, bytes.Clone(value))
 		r.bytes, r.rows = r.bytes-len(key)-len(value), r.rows-1
 		return nil
 	}, func(d rows.Damage) error {
@@ -115,7 +117,8 @@ func (r *rangeReader) read(wanted *messages.RowRange) error {
 	})
 	if err == nil && part != nil {
 		part.To = wanted.GetTo()
-		r.response.Ranges, r.rows = append(r.response.Ranges, part), r.rows-1
+		r.response.Ranges = append(r.response.Ranges, part)
+		r.rows--
 	}
 	return err
 }

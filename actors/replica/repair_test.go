@@ -108,7 +108,8 @@ func TestRepairFromLaggingSlave(t *testing.T) {
 	limits := docLimits
 	limits.LogBytesMax = 5000
 	g := newDocGroup(t, 3, 3, limits)
-	master, slaves := g.masterNode(), g.slaves()
+	master := g.masterNode()
+	slaves := g.slaves()
 	g.kill(slaves[0])
 	for range 60 {
 		g.write("b")
@@ -205,7 +206,8 @@ func (g *docGroup) loseDoc() {
 }
 
 func putCall(t *testing.T, replace bool) *messages.Call {
-	state, page := rows.PutMessage(nil, &messages.ListedActor{Version: 7}).Value, rows.PutMessage(nil, &counterpb.Count{Value: 7}).Value
+	state := rows.PutMessage(nil, &messages.ListedActor{Version: 7}).Value
+	page := rows.PutMessage(nil, &counterpb.Count{Value: 7}).Value
 	payload, err := proto.Marshal(&messages.PutStep{
 		State: state, Replace: replace, ToEnd: true, Entries: []*messages.BucketWrite{{Bucket: "pages", Key: []byte("1"), Value: page}},
 	})
@@ -400,7 +402,8 @@ func (g *docGroup) damageRandomly(random *rand.Rand) {
 	}
 	slices.SortFunc(keys, slices.Compare)
 	for _, i := range random.Perm(3)[1:] {
-		disk, space := g.nodes[g.order[i]].disk, g.space(g.order[i])
+		disk := g.nodes[g.order[i]].disk
+		space := g.space(g.order[i])
 		from := random.IntN(len(keys) - 1)
 		disk.CorruptRange(rows.Key(space, keys[from]), rows.Key(space, keys[from+1+random.IntN(len(keys)-from-1)]))
 		for range 4 {

@@ -37,7 +37,8 @@ func TestReplyBeforeUpgradeIsFinalized(t *testing.T) {
 	}
 	g.table.Level = ring.Level2
 	g.change(func(*messages.Assignment) {})
-	got, count := askMaster(g, call), &counterpb.Count{}
+	got := askMaster(g, call)
+	count := &counterpb.Count{}
 	if err := proto.Unmarshal(got.GetPayload(), count); err != nil || got.GetCode() != actors.CodeOK || count.GetValue() != 1 {
 		t.Errorf("after: got %v, %v", got, err)
 	}

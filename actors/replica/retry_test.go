@@ -34,7 +34,7 @@ func TestRepetitionsInOtherEncodings(t *testing.T) {
 					want = test.want
 				}
 				c.Payload = payload
-				if got := askMaster(g, c); got.GetCode() != want || want == messages.Code_CODE_OK && got.GetReplayed() != (i > 0) {
+				if got := askMaster(g, c); got.GetCode() != want || (want == messages.Code_CODE_OK && got.GetReplayed() != (i > 0)) {
 					t.Errorf("attempt %d: %v, want %v", i+1, got, want)
 				}
 				if i == 1 { // the third attempt is compared with what is on disk

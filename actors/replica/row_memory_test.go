@@ -24,7 +24,8 @@ func (g *testGroup) deployHeavy() {
 	add := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("heavy", "Add")
 	heavy := actors.Define("heavy",
 		actors.On(add, func(tx *actors.Tx[*messages.ListedActor], _ *counterpb.AddRequest) (*counterpb.Count, error) {
-			tx.State.Version, tx.State.State = tx.State.GetVersion()+1, make([]byte, heavyBytes)
+			tx.State.Version = tx.State.GetVersion() + 1
+			tx.State.State = make([]byte, heavyBytes)
 			return &counterpb.Count{Value: int64(tx.State.GetVersion())}, nil
 		}))
 	for _, n := range g.nodes {
@@ -74,7 +75,8 @@ func TestCatchingUpOnDeltasStaysWithinTheMemory(t *testing.T) {
 	g.deployHeavy()
 	g.addHeavy(count)
 	g.wantSameRows("A", "B", "C")
-	master, slave := g.masterNode(), g.slaveNode()
+	master := g.masterNode()
+	slave := g.slaveNode()
 	for _, id := range g.order {
 		g.cut(id, slave, true)
 	}
@@ -156,12 +158,14 @@ func TestManySessionsChangeInSmallWrites(t *testing.T) {
 				keys = append(keys, string(rows.RelativeKey(rows.SessionKey(0, string(c.GetRequest().GetClient())))))
 			}
 			g.wantSameRows(g.order...)
-			slave, gone, most, crashed := g.slaveNode(), 0, 0, false
+			slave := g.slaveNode()
+			gone, most, crashed := 0, 0, false
 			g.crash = func(node, point string) bool {
 				if node != slave || point != "replica.rowsWritten" {
 					return false
 				}
-				stored, before := g.rowsOf(slave), gone
+				stored := g.rowsOf(slave)
+				before := gone
 				gone = 0
 				for _, key := range keys {
 					if test.gone(stored[key]) {

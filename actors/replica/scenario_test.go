@@ -127,7 +127,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) {
 		g.kill(node())
 	case "start":
 		for _, id := range g.order {
-			if id == arg(0) || arg(0) == "all" && !g.nodes[id].up {
+			if id == arg(0) || (arg(0) == "all" && !g.nodes[id].up) {
 				g.start(id)
 			}
 		}

@@ -43,8 +43,11 @@ func newTickedWorkers(t *testing.T, nodes int, limits Limits) *tickedWorkers {
 			return &counterpb.Count{}, nil
 		}))
 	for _, n := range w.nodes {
-		n.host.node.Cfg.Behaviors["job"], n.host.node.Cfg.Behaviors["coupon"], n.host.node.Cfg.Work = job, coupon(), func(func()) {}
-		n.host.masters.Turns.Workers, n.host.masters.Turns.Costs = w, turns.NewCosts(nil, func() int64 { return 0 })
+		n.host.node.Cfg.Behaviors["job"] = job
+		n.host.node.Cfg.Behaviors["coupon"] = coupon()
+		n.host.node.Cfg.Work = func(func()) {}
+		n.host.masters.Turns.Workers = w
+		n.host.masters.Turns.Costs = turns.NewCosts(nil, func() int64 { return 0 })
 	}
 	w.until("a master", func() bool { return w.master() != nil })
 	return w
@@ -158,7 +161,8 @@ func TestBusyActorDoesNotFillItsPartition(t *testing.T) {
 
 func TestTimerReplacedInItsBatch(t *testing.T) {
 	w := newTickedWorkers(t, 1, Limits{})
-	ring, due := jobCommand("Ring"), time.Unix(0, w.now).Add(time.Second)
+	ring := jobCommand("Ring")
+	due := time.Unix(0, w.now).Add(time.Second)
 	var rang []int64
 	w.master().host.node.Cfg.Behaviors["job"] = actors.Define("job",
 		actors.On(jobRun, func(tx jobTx, m delta) (*counterpb.Count, error) {

@@ -61,12 +61,13 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 		if next == 0 {
 			c.First = min(e.GetIndex(), c.First)
 		}
-		if next != 0 && e.GetIndex() != next || e.GetIndex() > c.Truncated && c.Last+1 < e.GetIndex() {
+		if (next != 0 && e.GetIndex() != next) || (e.GetIndex() > c.Truncated && c.Last+1 < e.GetIndex()) {
 			return fmt.Errorf("entry %d is missing", max(next, c.Truncated+1))
 		}
 		next = e.GetIndex() + 1
 		if e.GetIndex() > c.Truncated {
-			c.Last, c.LastTerm = e.GetIndex(), e.GetTerm()
+			c.Last = e.GetIndex()
+			c.LastTerm = e.GetTerm()
 		}
 		return nil
 	})

@@ -88,7 +88,8 @@ func (o *orders) behavior() *actors.Behavior {
 	on := func(c actors.Command[text, *counterpb.Count], f func(textTx, text) error) actors.Option {
 		return actors.On(c, func(tx textTx, m text) (*counterpb.Count, error) { return &counterpb.Count{}, f(tx, m) })
 	}
-	note, failed := orderCommand("Note"), orderCommand("Failed")
+	note := orderCommand("Note")
+	failed := orderCommand("Failed")
 	ifFailed := actors.IfFailed(failed, nil)
 	task := charge
 	if o.lacksCharge {
@@ -143,7 +144,9 @@ func (o *orders) run(ctx context.Context, _ text) (text, error) {
 	if _, err := actors.LastReport(ctx, last); err != nil {
 		o.t.Error(err)
 	}
-	a.TaskInfo, a.ctx, a.checkpoint = actors.RunningTask(ctx), ctx, last.GetValue()
+	a.TaskInfo = actors.RunningTask(ctx)
+	a.ctx = ctx
+	a.checkpoint = last.GetValue()
 	o.attempts = append(o.attempts, a)
 	for {
 		for len(a.script) > 0 {

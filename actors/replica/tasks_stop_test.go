@@ -122,7 +122,8 @@ func TestStoppedTaskThatNoProgramHasEnds(t *testing.T) {
 	o.wait(time.Minute)
 	o.do(orderCall("a", "Stop"))
 	o.wait(time.Second)
-	if got, failing := o.notes("a"), o.master().report(true).GetBacklog().GetFailingTasks(); got != stoppedNote+"1" || failing > 0 {
+	got := o.notes("a")
+	if failing := o.master().report(true).GetBacklog().GetFailingTasks(); got != stoppedNote+"1" || failing > 0 {
 		t.Errorf("got %q, and %d failing tasks", got, failing)
 	}
 }

@@ -139,7 +139,8 @@ func TestWaitingTasksMoveWithTheMastership(t *testing.T) {
 func TestAttemptFinishesWhereItStarted(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{})
 	o.do(orderCall("a", "Stream"))
-	a, want := o.attempt(1), ""
+	a := o.attempt(1)
+	want := ""
 	for i := range 7 { // around the nodes twice, and on
 		a.report(fmt.Sprint(i), fmt.Sprint(i, "b"))
 		want += fmt.Sprintf("%d@1 %[1]db@1 ", i)
@@ -186,7 +187,8 @@ func TestAttemptFollowsItsPartitionThroughASplit(t *testing.T) {
 func TestEventsTakeEffectOnceOverALossyLink(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{})
 	o.do(orderCall("a", "Stream"))
-	a, want, count := o.attempt(1), "", 0
+	a := o.attempt(1)
+	want, count := "", 0
 	var sent []*messages.AttemptStatus
 	o.lost = func(_, _ string, message any) bool {
 		switch m := message.(type) {
@@ -296,7 +298,8 @@ func TestEndedAttemptsAreNotPolled(t *testing.T) {
 	o.do(orderCall("a", "Charge"))
 	o.attempt(1).finish("broken")
 	o.wait(time.Second)
-	statuses, system := 0, o.nodes[o.masterNode()].host.node.Cfg.System
+	statuses := 0
+	system := o.nodes[o.masterNode()].host.node.Cfg.System
 	system.Root = system.Root.Copy().WithSenderMiddleware(func(next actor.SenderFunc) actor.SenderFunc {
 		return func(c actor.SenderContext, to *actor.PID, envelope *actor.MessageEnvelope) {
 			if _, is := envelope.Message.(*messages.AttemptStatus); is {
@@ -401,7 +404,8 @@ func TestResultRacesWithCancellation(t *testing.T) {
 		o.do(orderCall(key, "Stream"))
 		o.attempt(2*hops + 1).finish("old")
 		o.resumeAll()
-		r, n := o.master(), o.nodes[o.masterNode()]
+		r := o.master()
+		n := o.nodes[o.masterNode()]
 		var replaced *messages.Reply
 		o.after(n, hops, func() {
 			r.env.Post(&call.Request{Call: orderCall(key, "Stream"), Done: func(m *messages.Reply) { replaced = m }})
@@ -433,7 +437,8 @@ func (o *orders) after(n *groupNode, rounds int, f func()) {
 func TestStoppingNodeFinishesItsAttempts(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{})
 	o.do(orderCall("a", "Charge"))
-	first, finished := o.attempt(1), false
+	first := o.attempt(1)
+	finished := false
 	o.nodes[first.node].host.FinishTasks(func() { finished = true })
 	o.do(orderCall("a", "Mail"))
 	o.transfer("")
@@ -482,7 +487,7 @@ func TestTasksBeforeLevel3(t *testing.T) {
 			proto.Unmarshal(data, e)
 			for _, turn := range e.GetTurns() {
 				cause := turn.GetCause()
-				if cause != nil && !proto.Equal(cause.GetWork(), &messages.WorkDone{Id: 1}) ||
+				if (cause != nil && !proto.Equal(cause.GetWork(), &messages.WorkDone{Id: 1})) ||
 					slices.ContainsFunc(turn.GetWorks(), func(w *messages.Work) bool { return w.GetUid() != "" || w.GetState() != nil }) {
 					t.Errorf("an older program can't read %v", turn)
 				}

@@ -61,7 +61,7 @@ func (s *search) expand(from int) (same, later []int) {
 			continue
 		}
 		for _, to := range m.allowed(item) {
-			if s.done[to] || s.cost[to] >= 0 && s.cost[to] <= s.cost[from] || m.holds(item, to) {
+			if s.done[to] || (s.cost[to] >= 0 && s.cost[to] <= s.cost[from]) || m.holds(item, to) {
 				continue
 			}
 			cost := s.cost[from] + m.price(item, from, to)

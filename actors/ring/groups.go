@@ -60,7 +60,8 @@ func Spread(table *messages.Table, a *messages.Assignment) []*messages.Assignmen
 	all := make([]*messages.Assignment, len(Group(table, a.GetPartition())))
 	for i := range all {
 		all[i] = proto.CloneOf(a)
-		all[i].Partition, all[i].Shared = a.GetPartition()+uint64(i), i > 0
+		all[i].Partition = a.GetPartition() + uint64(i)
+		all[i].Shared = i > 0
 	}
 	return all
 }
@@ -95,8 +96,10 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 	if !SharesLogs(table) {
 		return nil
 	}
-	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
-	least, forLoops := divideUp(partitions, GroupSizeMax), groupsForLoops(table, members)
+	groups := Groups(table)[1:]
+	partitions := int(table.GetPartitionCount())
+	least := divideUp(partitions, GroupSizeMax)
+	forLoops := groupsForLoops(table, members)
 	differs := func(m *messages.Member) bool { return weightOf(m) != weightOf(members[0]) }
 	if len(members) >= protocol.ManyMembers && !slices.ContainsFunc(members, differs) {
 		return splitsForMany(table, len(members), max(least, forLoops))
@@ -121,8 +124,10 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 // enough for all members, and no member has to master over a third more than its share. Each group costs its nodes heartbeats
 // and smaller batches, and in a large cluster no two of a node's groups share their frames. So fewer groups are worth a coarser balance.
 func splitsForMany(table *messages.Table, members, least int) []uint64 {
-	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
-	sizes, pieces := make([]int, len(groups)), slices.Repeat([]int{1}, len(groups))
+	groups := Groups(table)[1:]
+	partitions := int(table.GetPartitionCount())
+	sizes := make([]int, len(groups))
+	pieces := slices.Repeat([]int{1}, len(groups))
 	for i, g := range groups {
 		sizes[i] = len(Group(table, g.GetPartition()))
 	}

@@ -39,7 +39,8 @@ func Ranges(partitions []uint64) string {
 	}
 	var ranges []string
 	for i := 0; i < len(partitions); i++ {
-		text, first := fmt.Sprint(partitions[i]), i
+		text := fmt.Sprint(partitions[i])
+		first := i
 		for i+1 < len(partitions) && partitions[i+1] == partitions[i]+1 {
 			i++
 		}

@@ -11,7 +11,8 @@ func (p *planner) placeZones() {
 	least, most := p.zoneBounds()
 	partitions := len(p.on)
 	slots := p.replicas
-	lower, upper := make([]int, len(p.zones)), make([]int, len(p.zones))
+	lower := make([]int, len(p.zones))
+	upper := make([]int, len(p.zones))
 	for z := range p.zones {
 		slots -= least[z]
 		lower[z], upper[z] = least[z]*partitions, most[z]*partitions
@@ -54,7 +55,8 @@ func (p *planner) zoneBounds() (least, most []int) {
 		least, most = nil, nil
 		room := 0
 		for _, size := range p.zoneSize {
-			least, most = append(least, min(level-1, size)), append(most, min(level, size))
+			least = append(least, min(level-1, size))
+			most = append(most, min(level, size))
 			room += min(level, size)
 		}
 		if room >= p.replicas {
@@ -144,7 +146,8 @@ func (p *planner) placeNodes() {
 func (p *planner) nodesOf(zone int) (members []int, ids []string) {
 	for i, n := range p.nodes {
 		if n.zone == zone {
-			members, ids = append(members, i), append(ids, n.id)
+			members = append(members, i)
+			ids = append(ids, n.id)
 		}
 	}
 	return members, ids

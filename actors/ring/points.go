@@ -47,7 +47,8 @@ func newCircle(nodeIDs []string, weights []uint64) circle {
 	heaviest := slices.Max(append([]uint64{maxPointWeight}, weights...))
 	points := make(circle, 0, len(nodeIDs)*pointsPerWeight)
 	for node, id := range nodeIDs {
-		base, offset := baseOf(id), offsetOf(id)
+		base := baseOf(id)
+		offset := offsetOf(id)
 		scaled := max(weights[node]*maxPointWeight/heaviest, 1)
 		for step := range scaled * pointsPerWeight {
 			points = append(points, point{pointAt(base, offset, step), node})

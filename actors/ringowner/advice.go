@@ -12,7 +12,8 @@ import (
 // advice returns advice for placement rules that cannot be met. Nodes that were just
 // added count, because they will solve such a problem soon.
 func (p *planner) advice() []string {
-	all, eligible := slices.Clone(p.plan().problems), p.eligible(true)
+	all := slices.Clone(p.plan().problems)
+	eligible := p.eligible(true)
 	if len(all) > 0 && len(eligible) > len(p.replicaHolders()) {
 		all = p.planFor(eligible).Problems
 	}
@@ -21,7 +22,8 @@ func (p *planner) advice() []string {
 		if held == 0 {
 			continue
 		}
-		holders, wanted := len(eligible), int(p.cluster.table.GetReplicationFactor())
+		holders := len(eligible)
+		wanted := int(p.cluster.table.GetReplicationFactor())
 		name := p.cluster.name(s.GetNodeId())
 		switch s.GetState() {
 		case messages.StandingState_STANDING_STATE_LEAVING:

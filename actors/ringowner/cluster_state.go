@@ -55,7 +55,9 @@ func (c *clusterState) addReport(m *messages.NodeReport) bool {
 }
 
 func (c *clusterState) setTable(table *messages.Table) {
-	c.table, c.groups, c.held, c.assessed = table, ring.Groups(table), map[string]int{}, nil
+	c.table = table
+	c.groups = ring.Groups(table)
+	c.held, c.assessed = map[string]int{}, nil
 	c.masterZones = protocol.MasterZonesOf(table.GetMembers())
 	for _, a := range table.GetAssignments() {
 		for _, id := range slices.Compact(sorted(nodesOf(slices.Concat(a.GetReplicas(), a.GetTarget())))) {
@@ -121,7 +123,7 @@ func (c *clusterState) unsteady() string {
 	for _, m := range c.table.GetMembers() {
 		id := m.GetNodeId()
 		state := c.memberState(id)
-		if c.away(id) || state == messages.StandingState_STANDING_STATE_DEAD || !c.reporting(id) && c.replicasOn(id) == 0 {
+		if c.away(id) || state == messages.StandingState_STANDING_STATE_DEAD || (!c.reporting(id) && c.replicasOn(id) == 0) {
 			continue
 		}
 		switch r := c.reports[id]; {

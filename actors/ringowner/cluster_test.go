@@ -211,7 +211,8 @@ func (c *cluster) seconds(n int) {
 
 // check verifies the table's invariants.
 func (c *cluster) check() {
-	table, moves := c.ring.table(), 0
+	table := c.ring.table()
+	moves := 0
 	for _, a := range table.Assignments {
 		if len(a.Target) > 0 {
 			moves++

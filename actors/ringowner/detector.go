@@ -63,7 +63,8 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 		}
 		c.since = d.now
 	}
-	c.reportedAt, c.boot = max(d.now, 1), m.GetMember().GetBoot()
+	c.reportedAt = max(d.now, 1)
+	c.boot = m.GetMember().GetBoot()
 	d.justReported = append(d.justReported, c)
 	for _, r := range m.GetReplicas() {
 		f := failure{protocol.GroupOf(r), r.GetReplicaId()}
@@ -119,7 +120,8 @@ func (d *detector) away(id string) bool { return !d.reporting(id) && d.silentFor
 // untilStable is how long a member has to keep reporting before it counts as stable. The wait is shorter if
 // urgent is set.
 func (d *detector) untilStable(id string, urgent bool) time.Duration {
-	l, c := d.cfg.Limits, d.contactOf(id)
+	l := d.cfg.Limits
+	c := d.contactOf(id)
 	if c.interruptions > 0 && d.now >= c.forgiveAt {
 		c.interruptions--
 		c.forgiveAt = d.now + int64(l.JoinStableMax)

@@ -58,7 +58,7 @@ func joining(p *planner, ms *membership) []*messages.JoiningNode {
 // or need approval, or there are more members than replicas.
 func (p *planner) waitingIsNormal() bool {
 	table := p.cluster.table
-	return p.changedAt != 0 && p.now-p.changedAt < int64(joinPatience) || p.cfg.Manual && table.GetApproved() == nil ||
+	return (p.changedAt != 0 && p.now-p.changedAt < int64(joinPatience)) || (p.cfg.Manual && table.GetApproved() == nil) ||
 		len(table.GetMembers()) > int(table.GetPartitionCount()*table.GetReplicationFactor())
 }
 

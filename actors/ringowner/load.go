@@ -38,7 +38,8 @@ func (l *loads) update(r *messages.ReplicaReport) {
 	if r.GetMaster() == 0 || r.GetMaster() != r.GetReplicaId() {
 		return
 	}
-	g, c := protocol.GroupOf(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
+	g := protocol.GroupOf(r)
+	c := count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
 	before, known := l.seen[g]
 	l.seen[g] = c
 	if !known || before.term != c.term || c.done < before.done || c.at <= before.at {

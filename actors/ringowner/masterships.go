@@ -77,8 +77,10 @@ func (ms *masterships) balance(ctx actor.Context) {
 	if ms.cluster.unsteady() != "" {
 		return
 	}
-	masters, wanted := ms.cluster.masters(), ms.wantedMasters()
-	started, most := 0, ms.cluster.limits().TransfersMax
+	masters := ms.cluster.masters()
+	wanted := ms.wantedMasters()
+	started := 0
+	most := ms.cluster.limits().TransfersMax
 	for i := range ms.cluster.groups {
 		g := protocol.GroupOf(ms.cluster.groups[(i+1)%len(ms.cluster.groups)])
 		if ms.inProgress >= most || started >= most {

@@ -50,7 +50,8 @@ func (ms *membership) registration(member *messages.Member) *messages.RegisterMe
 	if ms.isRegistered(member) {
 		return nil
 	}
-	last, replaces := ms.attempts[id], ms.replaced(member)
+	last := ms.attempts[id]
+	replaces := ms.replaced(member)
 	if last.refused != nil && proto.Equal(last.refused, member) && last.replaces == replaces {
 		return nil
 	}
@@ -189,8 +190,10 @@ func (ms *membership) updateStates() *command {
 
 // nextState returns the new state of a member, if it should change.
 func (ms *membership) nextState(id string) (state messages.StandingState, reason string, decided bool) {
-	now, limits := ms.cluster.memberState(id), ms.cfg.Limits
-	silent, after := ms.cluster.silentFor(id), limits.ReplaceAfter
+	now := ms.cluster.memberState(id)
+	limits := ms.cfg.Limits
+	silent := ms.cluster.silentFor(id)
+	after := limits.ReplaceAfter
 	if fault.Planted(ms.cfg.Faults, "dead-at-once") {
 		after = 0
 	}
@@ -213,7 +216,8 @@ func (ms *membership) nextState(id string) (state messages.StandingState, reason
 
 // noteEmptyMembers updates emptySince for a new table. A table that this owner has missed may have had a replica for any member.
 func (ms *membership) noteEmptyMembers() {
-	before, epoch := ms.emptySince, ms.cluster.table.GetEpoch()
+	before := ms.emptySince
+	epoch := ms.cluster.table.GetEpoch()
 	if epoch != ms.notedEpoch+1 {
 		before = nil
 	}
@@ -230,11 +234,12 @@ func (ms *membership) removeMembers() *command {
 	for _, s := range ms.cluster.table.GetStandings() {
 		leaves := s.GetState() == messages.StandingState_STANDING_STATE_LEAVING
 		dead := s.GetState() == messages.StandingState_STANDING_STATE_DEAD && !ms.cluster.reporting(s.GetNodeId())
-		if !leaves && !dead || ms.cluster.replicasOn(s.GetNodeId()) > 0 ||
+		if (!leaves && !dead) || ms.cluster.replicasOn(s.GetNodeId()) > 0 ||
 			len(ms.cluster.table.GetMembers()) == 1 || !ms.isUnused(s.GetNodeId()) {
 			continue
 		}
-		id, reason := s.GetNodeId(), "it was decommissioned"
+		id := s.GetNodeId()
+		reason := "it was decommissioned"
 		if dead {
 			reason = "it was dead, and its replicas were rebuilt elsewhere: " + s.GetReason()
 		}
@@ -255,7 +260,8 @@ func (ms *membership) isUnused(id string) bool {
 		r := ms.cluster.reports[id]
 		return r.GetEpoch() >= ms.emptySince[id] && len(r.GetReplicas()) == 0
 	}
-	masters, lost := ms.cluster.masters(), ring.Lost(ms.cluster.table)
+	masters := ms.cluster.masters()
+	lost := ring.Lost(ms.cluster.table)
 	for _, a := range ms.cluster.groups {
 		if slices.Contains(lost, a.GetPartition()) {
 			continue

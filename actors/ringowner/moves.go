@@ -22,7 +22,8 @@ type mover struct {
 // settleMoves ends the moves whose groups reached their targets, by the report of the
 // newest master.
 func (mv *mover) settleMoves() *command {
-	masters, request := mv.cluster.masters(), &messages.SettleRequest{}
+	masters := mv.cluster.masters()
+	request := &messages.SettleRequest{}
 	for _, a := range mv.cluster.groups {
 		if len(a.GetTarget()) > 0 && mv.arrived(a, masters[protocol.GroupOf(a)]) {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetTarget()})

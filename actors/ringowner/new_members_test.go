@@ -35,7 +35,7 @@ func TestAdviceCountsAddedNodes(t *testing.T) {
 			c.join(step.joins)
 		}
 		c.seconds(1)
-		if got := strings.Join(c.ask().Wishes, "; "); !strings.Contains(got, step.wish) || step.wish == "" && got != "" {
+		if got := strings.Join(c.ask().Wishes, "; "); !strings.Contains(got, step.wish) || (step.wish == "" && got != "") {
 			t.Errorf("%q joined: the advice is %q, want %q", step.joins, got, step.wish)
 		}
 	}

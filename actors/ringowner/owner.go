@@ -117,7 +117,8 @@ func (o *owner) onMaster(ctx actor.Context, m *call.MasterChanged) {
 		return
 	}
 	*o.activations++
-	root, self := ctx.ActorSystem().Root, ctx.Self()
+	root := ctx.ActorSystem().Root
+	self := ctx.Self()
 	o.parts = newParts(o.env, &tableClient{
 		env: o.env, activation: *o.activations, deliver: func(a *answer) { root.Send(self, a) },
 	})

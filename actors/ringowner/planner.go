@@ -51,7 +51,7 @@ func (p *planner) eligible(newcomers bool) []*messages.Member {
 	for _, m := range p.cluster.table.GetMembers() {
 		id := m.GetNodeId()
 		state := p.cluster.memberState(id)
-		if excluded(state) || state == messages.StandingState_STANDING_STATE_QUARANTINED && p.cluster.replicasOn(id) == 0 {
+		if excluded(state) || (state == messages.StandingState_STANDING_STATE_QUARANTINED && p.cluster.replicasOn(id) == 0) {
 			continue
 		}
 		if p.cluster.replicasOn(id) == 0 && p.cluster.stableIn(id) > 0 && !(newcomers && p.cluster.reporting(id)) {
@@ -102,7 +102,7 @@ func (p *planner) planFor(members []*messages.Member) ring.PlanResult {
 // reaches reports whether every group is at the goal.
 func (p *planner) reaches(g *goal) bool {
 	for i, a := range p.cluster.table.GetAssignments() {
-		if i >= len(g.nodes) || !a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(destination(a))) {
+		if i >= len(g.nodes) || (!a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(destination(a)))) {
 			return false
 		}
 	}

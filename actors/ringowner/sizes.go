@@ -95,15 +95,18 @@ func (s *sizes) measure() (partitions []int, total uint64) {
 	}
 	masters := s.cluster.masters()
 	for _, a := range s.cluster.groups[1:] {
-		m, count := masters[protocol.GroupOf(a)], len(ring.Group(table, a.GetPartition()))
+		m := masters[protocol.GroupOf(a)]
+		count := len(ring.Group(table, a.GetPartition()))
 		if m.ReplicaReport == nil || a.GetSplitting() || int(m.GetOthers())+1 != count {
 			s.bytes = 0 // a report from before a split counts the partitions of other groups too
 			return nil, 0
 		}
 		if count > 1 && m.GetBytes() > max(s.bytes, uint64(s.cfg.Limits.SplitBytes)) {
-			s.largest, s.bytes = a.GetPartition(), m.GetBytes()
+			s.largest = a.GetPartition()
+			s.bytes = m.GetBytes()
 		}
-		partitions, total = append(partitions, count), total+m.GetBytes()
+		partitions = append(partitions, count)
+		total += m.GetBytes()
 	}
 	return partitions, total
 }

@@ -47,7 +47,8 @@ func (c *sizedCluster) report() {
 			up := slices.DeleteFunc(slices.Clone(a.GetReplicas()), func(r *messages.ReplicaAddress) bool {
 				return c.isSilent(r.GetNodeId())
 			})
-			first, group := up[0], ring.Group(table, a.GetPartition())
+			first := up[0]
+			group := ring.Group(table, a.GetPartition())
 			if first.GetNodeId() != m.GetNodeId() {
 				continue
 			}
@@ -124,7 +125,7 @@ func TestSplitsBySize(t *testing.T) {
 		if groups := len(c.cluster.groups) - 1; groups != test.groups || splits != test.splits {
 			t.Errorf("%s: %d groups after %d splits, want %d after %d", test.name, groups, splits, test.groups, test.splits)
 		}
-		if advice := strings.Join(c.advice(), "\n"); !strings.Contains(advice, test.advice) || test.advice == "" && advice != "" {
+		if advice := strings.Join(c.advice(), "\n"); !strings.Contains(advice, test.advice) || (test.advice == "" && advice != "") {
 			t.Errorf("%s: the advice is %q, want %q", test.name, advice, test.advice)
 		}
 		if waits := c.movesBlocked(); waits != "" {

@@ -59,7 +59,7 @@ func (mv *mover) settleSplits() *command {
 	masters := mv.cluster.masters()
 	incomplete := slices.DeleteFunc(slices.Clone(mv.cluster.groups), func(a *messages.Assignment) bool {
 		m := masters[protocol.GroupOf(a)]
-		return !a.GetSplitting() || m.GetEstablished() && int(m.GetOthers())+1 == len(ring.Group(mv.cluster.table, a.GetPartition()))
+		return !a.GetSplitting() || (m.GetEstablished() && int(m.GetOthers())+1 == len(ring.Group(mv.cluster.table, a.GetPartition())))
 	})
 	request := &messages.SplitRequest{Epoch: mv.cluster.table.GetEpoch()}
 	for _, a := range mv.cluster.groups {

@@ -53,7 +53,8 @@ const (
 // steps returns all steps that are due, the most urgent first, without groups that
 // are moving, splitting or lost.
 func (p *planner) steps() []step {
-	g, lost := p.plan(), ring.Lost(p.cluster.table)
+	g := p.plan()
+	lost := ring.Lost(p.cluster.table)
 	var all []step
 	for i, a := range p.cluster.table.GetAssignments() {
 		if i >= len(g.nodes) || a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 || slices.Contains(lost, a.GetPartition()) {
@@ -105,7 +106,7 @@ func (p *planner) dueSteps() []step {
 func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
 	s := step{group: protocol.GroupOf(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
-	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(p.cluster.table.GetReplicationFactor()) {
+	if slices.Equal(now, nodes) || (len(nodes) < len(now) && len(nodes) < int(p.cluster.table.GetReplicationFactor())) {
 		return s, false
 	}
 	if slices.Equal(sorted(now), sorted(nodes)) {
@@ -122,10 +123,12 @@ func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, boo
 		}
 		switch p.cluster.memberState(id) {
 		case messages.StandingState_STANDING_STATE_DEAD:
-			s.urgency, s.repair, s.reason = urgentDead, true, p.cluster.name(id)+" is dead"
+			s.urgency, s.repair = urgentDead, true
+			s.reason = p.cluster.name(id) + " is dead"
 		case messages.StandingState_STANDING_STATE_LEAVING:
 			if s.urgency == urgentBalance {
-				s.urgency, s.repair, s.reason = urgentLeaving, true, p.cluster.name(id)+" is being decommissioned"
+				s.urgency, s.repair = urgentLeaving, true
+				s.reason = p.cluster.name(id) + " is being decommissioned"
 			}
 		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED,
 			messages.StandingState_STANDING_STATE_QUARANTINED:
@@ -145,7 +148,8 @@ func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, boo
 func (p *planner) waitsFor(s step) string {
 	a := p.cluster.table.GetAssignments()[s.group]
 	from := nodesOf(a.GetReplicas())
-	silent, kept := p.cluster.silentAmong(from), p.cluster.silentAmong(s.nodes)
+	silent := p.cluster.silentAmong(from)
+	kept := p.cluster.silentAmong(s.nodes)
 	removesWorking := slices.ContainsFunc(from, func(id string) bool { return p.cluster.reporting(id) && !slices.Contains(s.nodes, id) })
 	switch {
 	case s.repair || s.reorder:

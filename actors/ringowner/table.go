@@ -107,7 +107,8 @@ func getTable(v actors.View[*messages.Table], _ *messages.GetTableRequest) (*mes
 // register adds or replaces the entry of one node. An unchanged entry has no effect, nor does an entry with an
 // older boot than the table's.
 func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest) (*messages.RingChange, error) {
-	table, member := tx.State, m.GetMember()
+	table := tx.State
+	member := m.GetMember()
 	if member.GetNodeId() == "" || member.GetName() == "" {
 		return nil, actors.Reject(RejectInvalid, "a member needs a node ID and a name; node ID %q, name %q",
 			member.GetNodeId(), member.GetName())
@@ -152,7 +153,9 @@ func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest)
 
 // registerSeveral registers nodes in one epoch. register changes nothing before it rejects a node.
 func registerSeveral(tx *actors.Tx[*messages.Table], m *messages.RegisterMembersRequest) (*messages.RingChange, error) {
-	table, epoch, changed := tx.State, tx.State.GetEpoch(), false
+	table := tx.State
+	epoch := tx.State.GetEpoch()
+	changed := false
 	for _, request := range m.GetMembers() {
 		if change, err := register(tx, request); err == nil && change.GetEpoch() > epoch {
 			table.Epoch, changed = epoch, true
@@ -168,7 +171,7 @@ func registerSeveral(tx *actors.Tx[*messages.Table], m *messages.RegisterMembers
 // boot, or from a second process with the same boot, which runs on a copy of the disk.
 func isOutdated(member, entry *messages.Member) bool {
 	return member.GetBoot() < entry.GetBoot() ||
-		member.GetBoot() == entry.GetBoot() && entry.GetLife() != 0 && member.GetLife() != entry.GetLife()
+		(member.GetBoot() == entry.GetBoot() && entry.GetLife() != 0 && member.GetLife() != entry.GetLife())
 }
 
 // replaceMember gives the name of a silent member to the node that replaces it. The old member

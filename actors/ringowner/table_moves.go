@@ -36,7 +36,8 @@ func emit(tx *actors.Tx[*messages.Table], kind, node string, g *protocol.GroupID
 		Text: strings.TrimSpace(fmt.Sprintf(format, args...)),
 	}
 	if g != nil {
-		e.Partition, e.Others = new(g.First()), uint32(len(ring.Group(tx.State, g.First()))-1)
+		e.Partition = new(g.First())
+		e.Others = uint32(len(ring.Group(tx.State, g.First())) - 1)
 	}
 	tx.Emit(e)
 }
@@ -79,7 +80,8 @@ func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.Ri
 }
 
 func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, reason string) {
-	g, what := protocol.GroupOf(next), ring.Describe(tx.State, next.GetPartition())
+	g := protocol.GroupOf(next)
+	what := ring.Describe(tx.State, next.GetPartition())
 	names := func(list []*messages.ReplicaAddress) string {
 		var all []string
 		for _, r := range list {
@@ -130,9 +132,11 @@ func checkMoves(table *messages.Table, m *messages.MoveRequest) error {
 func checkTarget(
 	table *messages.Table, old *messages.Assignment, target []*messages.ReplicaAddress, next uint64, fresh map[uint64]bool,
 ) error {
-	p, nodes := old.GetPartition(), map[string]bool{}
+	p := old.GetPartition()
+	nodes := map[string]bool{}
 	for _, r := range target {
-		id, node := r.GetReplicaId(), r.GetNodeId()
+		id := r.GetReplicaId()
+		node := r.GetNodeId()
 		if ring.MemberByID(table, node) == nil || nodes[node] {
 			return actors.Reject(RejectInvalid, "partition %d: node %q is not a member or is listed twice", p, node)
 		}

@@ -50,7 +50,8 @@ func setPaused(tx *actors.Tx[*messages.Table], classes []string, pause bool) boo
 	for _, class := range protocol.PauseClasses() {
 		is := protocol.IsPaused(table, class)
 		if is != pause && slices.Contains(classes, class) {
-			changed, is = append(changed, class), pause
+			changed = append(changed, class)
+			is = pause
 		}
 		if is {
 			after = append(after, class)

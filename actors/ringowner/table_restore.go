@@ -34,7 +34,9 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 		return nil, actors.Reject(RejectRestored,
 			"the restore of backup %s is being aborted; run 'ringmaster restore --abort' to complete the abort", table.GetRestoredBackup())
 	case !m.GetDone() && table.GetRestoredBackup() == "":
-		table.Restoring, table.RestoredBackup, table.Archive = tx.Now().UnixNano(), m.GetBackup(), 0
+		table.Restoring = tx.Now().UnixNano()
+		table.RestoredBackup = m.GetBackup()
+		table.Archive = 0
 		pauseForRestore(tx, m)
 		return advance(table), nil
 	case !m.GetDone() && same && table.GetRestoring() != 0:

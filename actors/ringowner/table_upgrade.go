@@ -55,7 +55,8 @@ func awaitUpgrade(tx *actors.Tx[*messages.Table], m *messages.AwaitUpgradeReques
 
 // supports rejects a member whose program cannot read the cluster's data.
 func supports(table *messages.Table, member *messages.Member) error {
-	if newest, needed := ring.NewestLevel(member), ring.LevelNeeded(table); newest < needed {
+	newest := ring.NewestLevel(member)
+	if needed := ring.LevelNeeded(table); newest < needed {
 		return actors.Reject(RejectOldProgram, "%s runs version %s, which supports feature level %d, "+
 			"but the cluster's upgrade to level %d is finalized; start it with a newer program",
 			member.GetName(), member.GetVersion(), newest, needed)

@@ -39,7 +39,8 @@ const awaitSteps = 24
 
 // finalize finalizes an upgrade after FinalizeAfter without a downgrade.
 func (u *upgrade) finalize() *command {
-	level, after := ring.CommonLevel(u.cluster.table.GetMembers()), int64(u.cfg.Limits.FinalizeAfter)
+	level := ring.CommonLevel(u.cluster.table.GetMembers())
+	after := int64(u.cfg.Limits.FinalizeAfter)
 	if level <= ring.Finalized(u.cluster.table) || after < 0 {
 		u.seen = 0
 		return nil

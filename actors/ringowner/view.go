@@ -20,14 +20,17 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		return v
 	}
 	if m.GetHealth() {
-		v.Epoch, v.Health = o.cluster.table.GetEpoch(), o.health()
+		v.Epoch = o.cluster.table.GetEpoch()
+		v.Health = o.health()
 		return v
 	}
 	if o.cluster.awaitsReports() {
 		v.Owner = false // don't mark members silent before their first report
 		return v
 	}
-	v.Epoch, v.Waits, v.Wishes = o.cluster.table.GetEpoch(), o.planner.movesBlocked(), o.planner.advice()
+	v.Epoch = o.cluster.table.GetEpoch()
+	v.Waits = o.planner.movesBlocked()
+	v.Wishes = o.planner.advice()
 	masters := o.cluster.masters()
 	for _, a := range o.cluster.groups {
 		if len(a.GetTarget()) > 0 {
@@ -42,7 +45,8 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		if s.reorder || len(v.GetMoves()) >= movesShown {
 			continue
 		}
-		wait, state := assignmentFor(o.cluster.table, s, &messages.MoveRequest{}), "queued"
+		wait := assignmentFor(o.cluster.table, s, &messages.MoveRequest{})
+		state := "queued"
 		if id := o.planner.waitsFor(s); id != "" {
 			state = "waiting for " + o.cluster.name(id) + " to report"
 		}
@@ -63,7 +67,8 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 func (o *owner) health() *messages.ClusterHealth {
 	c := o.cluster
 	if c.assessed == nil || len(c.table.GetMembers()) < protocol.ManyMembers || o.now-c.assessedAt >= int64(o.cfg.Limits.Interval)/4 {
-		c.assessed, c.assessedAt = verdict(c, o.planner), o.now
+		c.assessed = verdict(c, o.planner)
+		c.assessedAt = o.now
 		if c.assessed != nil {
 			c.assessed.Joining = joining(o.planner, o.membership)
 		}

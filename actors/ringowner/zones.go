@@ -40,7 +40,9 @@ func (c *clusterState) outageGrace(id string) time.Duration {
 	if !was || c.reporting(id) {
 		return 0
 	}
-	after, silent, ended := c.cfg.Limits.ReplaceAfter, c.silentFor(id), time.Duration(c.now-last)
+	after := c.cfg.Limits.ReplaceAfter
+	silent := c.silentFor(id)
+	ended := time.Duration(c.now - last)
 	left := outageFactor*after - silent
 	if ended > c.cfg.Limits.Interval {
 		left = min(left, after-ended)

@@ -31,7 +31,8 @@ func TestTransient(t *testing.T) {
 }
 
 func TestInvolvedActorsAddUp(t *testing.T) {
-	a, b, cause := actors.ActorID{Kind: "order", Key: "a"}, actors.ActorID{Kind: "order", Key: "b"}, errors.New("wrong")
+	a, b := actors.ActorID{Kind: "order", Key: "a"}, actors.ActorID{Kind: "order", Key: "b"}
+	cause := errors.New("wrong")
 	err := scenario.Involving(fmt.Errorf("check: %w", scenario.Involving(cause, a)), b)
 	if got := scenario.Involved(err); !slices.Equal(got, []actors.ActorID{a, b}) ||
 		!errors.Is(err, cause) || err.Error() != "check: wrong" {

@@ -28,7 +28,8 @@ func onCreate(tx turn, m *messages.CreateSubscription) (*messages.Subscription, 
 	if tx.State.GetCatalog() == nil {
 		tx.State.Catalog = &messages.SubscriptionCatalog{Partitions: uint64(len(m.GetStarts()))}
 	}
-	c, s := tx.State.GetCatalog(), m.GetSubscription()
+	c := tx.State.GetCatalog()
+	s := m.GetSubscription()
 	if _, err := Find(c, s.GetName()); err == nil {
 		return nil, actors.Reject(RejectExists,
 			"subscription %s already exists; if you lack its secret, run 'ringmaster subscription update %[1]s --new-secret'", s.GetName())
@@ -59,7 +60,8 @@ func onUpdate(tx turn, m *messages.UpdateSubscription) (*messages.Subscription, 
 		s.Secret = m.GetSecret()
 	}
 	if m.ClusterId != nil {
-		s.ClusterId, s.Gone = m.GetClusterId(), gone
+		s.ClusterId = m.GetClusterId()
+		s.Gone = gone
 	}
 	configureAll(tx, s.GetName(), &messages.ConfigureCursor{Subscription: s})
 	return s, nil

@@ -29,14 +29,16 @@ const (
 )
 
 func onConfigure(tx turn, m *messages.ConfigureCursor) (*emptypb.Empty, error) {
-	c, s := tx.State.GetCursor(), m.GetSubscription()
+	c := tx.State.GetCursor()
+	s := m.GetSubscription()
 	switch {
 	case s == nil:
 		tx.Delete()
 	case c == nil:
 		tx.State.Cursor = &messages.SubscriptionCursor{Subscription: s, After: m.GetStart(), StartClusterId: s.GetClusterId()}
 	default:
-		if from, to := c.GetStartClusterId(), s.GetClusterId(); from != "" && to != "" && from != to {
+		from := c.GetStartClusterId()
+		if to := s.GetClusterId(); from != "" && to != "" && from != to {
 			// A backup was made while the start position was in transit. It means nothing in
 			// the restored log.
 			c.After, c.StartClusterId = nil, ""
@@ -156,5 +158,6 @@ func postpone(tx turn, q *messages.EventQueue, reason string, retryAfter int64, 
 	// Up to a fifth less, so that queues that failed together don't retry together.
 	jitter := tx.Rand().Int64N(int64(delay / 5))
 	q.Attempts++
-	q.Error, q.Due = reason, tx.Now().UnixNano()+max(int64(delay)-jitter, retryAfter)
+	q.Error = reason
+	q.Due = tx.Now().UnixNano() + max(int64(delay)-jitter, retryAfter)
 }

@@ -185,7 +185,7 @@ func (w *worker) read(due *messages.DueEvents) {
 	w.call(&messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}},
 		list, func() {
 			// The cursor moves past events of other kinds, too: their expiry would look like a gap.
-			if w.allPaused() || len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
+			if w.allPaused() || (len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap()) {
 				w.load()
 				return
 			}

@@ -48,7 +48,8 @@ func watching(t *testing.T) *manualNode {
 }
 
 func TestGapIsCommittedBeforeLaterEvents(t *testing.T) {
-	n, result := watching(t), &messages.DeliveryRound{}
+	n := watching(t)
+	result := &messages.DeliveryRound{}
 	n.answer(t, &messages.EventList{Gap: true, Events: []*messages.Event{{Event: &messages.EventRow{Key: "a"}}}})
 	if err := proto.Unmarshal(n.call.GetPayload(), result); err != nil || n.posts > 0 || !result.GetGap() || len(result.GetChanges()) != 1 {
 		t.Errorf("%d posts, committed %v, %v; want the gap and a queued event", n.posts, result, err)

@@ -17,9 +17,11 @@ const GapType = "ringmaster.gap"
 // partition uses positions again.
 func outbound(partition uint64, e *messages.Event) *messages.OutboundEvent {
 	row := e.GetEvent()
-	index, number := e.GetPosition().GetIndex(), e.GetPosition().GetNumber()
+	index := e.GetPosition().GetIndex()
+	number := e.GetPosition().GetNumber()
 	if row.GetOriginIndex() != 0 {
-		index, number = row.GetOriginIndex(), row.GetOriginNumber()
+		index = row.GetOriginIndex()
+		number = row.GetOriginNumber()
 	}
 	partition = cmp.Or(row.GetOriginPartition(), partition)
 	return &messages.OutboundEvent{Id: fmt.Sprintf("%d-%d-%d-%x", partition, index, number, row.GetTime()), Event: row}

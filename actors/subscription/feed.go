@@ -138,7 +138,8 @@ func (w *worker) startBatch(batch *messages.ChangeBatch) {
 	case w.cursor.GetFeed().GetCopy() != nil && w.feed.claimed != w.term:
 		w.commitFeed(&messages.DeliveryRound{})
 	default:
-		loads, t := w.loads, w.throttleOf(w.cursor.GetSubscription())
+		loads := w.loads
+		t := w.throttleOf(w.cursor.GetSubscription())
 		t.enqueue(func() {
 			switch {
 			case w.loads != loads:
@@ -157,7 +158,8 @@ func (w *worker) postBatch(t *throttle, batch *messages.ChangeBatch) {
 	if !batch.GetMore() {
 		w.feed.readAt = w.env.Steady() + min(batchPause*time.Duration(batch.GetPartitions()), batchPauseMax)
 	}
-	to, e := w.cursor.GetSubscription(), w.batchEvent(batch)
+	to := w.cursor.GetSubscription()
+	e := w.batchEvent(batch)
 	e.Batch = batch
 	w.setCheckpoints(batch)
 	t.post(to, e, func() {}, func(err error) {
@@ -186,7 +188,8 @@ func (w *worker) batchDelivered(batch *messages.ChangeBatch) {
 		return
 	}
 	w.feed.limit.grow(batch.GetChanges())
-	round.Feed, round.Delivered = batch.GetTo(), countChanges(batch)
+	round.Feed = batch.GetTo()
+	round.Delivered = countChanges(batch)
 	w.commitFeed(round)
 }
 
@@ -224,9 +227,11 @@ func countChanges(batch *messages.ChangeBatch) (n uint64) {
 
 // batchEvent describes a batch by its first change, without its key. A batch that could not be read is nil.
 func (w *worker) batchEvent(batch *messages.ChangeBatch) *messages.OutboundEvent {
-	row, version := &messages.EventRow{Kind: w.cursor.GetSubscription().GetKind(), Type: batchType}, "unread"
+	row := &messages.EventRow{Kind: w.cursor.GetSubscription().GetKind(), Type: batchType}
+	version := "unread"
 	if changes := batch.GetChanges(); len(changes) > 0 {
-		row.Time, version = changes[0].GetTime(), changes[0].GetVersion()
+		row.Time = changes[0].GetTime()
+		version = changes[0].GetVersion()
 	}
 	if isHeartbeat(batch) {
 		row.Type = heartbeatType
@@ -237,7 +242,8 @@ func (w *worker) batchEvent(batch *messages.ChangeBatch) *messages.OutboundEvent
 }
 
 func (w *worker) failBatch(batch *messages.ChangeBatch, err error) {
-	round, e := &messages.DeliveryRound{}, w.batchEvent(batch)
+	round := &messages.DeliveryRound{}
+	e := w.batchEvent(batch)
 	if errors.Is(err, protocol.ErrCopyWanted) {
 		round = w.copyRound("the endpoint asked for it")
 	} else if w.cursor.GetFailure() != nil && len(batch.GetChanges()) > 0 {
@@ -265,6 +271,7 @@ func onlyKey(changes []*messages.Change) string {
 
 func (w *worker) commitFeed(result *messages.DeliveryRound) {
 	w.feed.busy = true
-	result.SubscriptionId, result.Round = w.cursor.GetSubscription().GetId(), w.cursor.GetRound()
+	result.SubscriptionId = w.cursor.GetSubscription().GetId()
+	result.Round = w.cursor.GetRound()
 	w.commit(result)
 }

@@ -48,10 +48,12 @@ func copyAdvanced(from, to *messages.FeedProgress) bool {
 
 // startCopy starts an epoch. The master tells the replicas, which then record the kind's changes in a new backlog.
 func startCopy(tx turn, m *messages.NewCopy) {
-	c, now := tx.State.GetCursor(), tx.Now().UnixNano()
+	c := tx.State.GetCursor()
+	now := tx.Now().UnixNano()
 	if c.GetFeed() != nil {
 		c.Gaps++
-		c.LastGap, c.GapCause = now, m.GetCause()
+		c.LastGap = now
+		c.GapCause = m.GetCause()
 	}
 	epoch := max(now, c.GetFeed().GetEpoch()+1, m.GetEndpointEpoch()+1)
 	c.Feed = &messages.FeedProgress{Epoch: epoch, Copy: &messages.FeedCopy{}, Schema: m.GetSchema()}

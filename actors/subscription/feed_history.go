@@ -53,7 +53,8 @@ func (w *worker) noteCheckpoint(err error) bool {
 	if !ok || w.reportedCheckpoint() != nil || protocol.Checkpoint(mismatch.Stored) == protocol.Checkpoint(w.cursor.GetFeed()) {
 		return false
 	}
-	w.feed.endpoint.reported, w.feed.endpoint.round = mismatch.Stored, w.cursor.GetRound()
+	w.feed.endpoint.reported = mismatch.Stored
+	w.feed.endpoint.round = w.cursor.GetRound()
 	return true
 }
 
@@ -77,7 +78,7 @@ func (w *worker) mustCheckEndpoint() bool {
 }
 
 func (w *worker) heartbeatDue() bool {
-	return w.mustCheckEndpoint() || w.allows(feature.FeedCheckpoints) && w.env.Steady() >= w.feed.endpoint.heartbeatAt
+	return w.mustCheckEndpoint() || (w.allows(feature.FeedCheckpoints) && w.env.Steady() >= w.feed.endpoint.heartbeatAt)
 }
 
 func isHeartbeat(batch *messages.ChangeBatch) bool {
@@ -85,12 +86,14 @@ func isHeartbeat(batch *messages.ChangeBatch) bool {
 }
 
 func (w *worker) replaceOtherHistory() {
-	e, epoch := &w.feed.endpoint, w.cursor.GetFeed().GetEpoch()
+	e := &w.feed.endpoint
+	epoch := w.cursor.GetFeed().GetEpoch()
 	if w.env.Steady() < e.conflictUntil && epoch != e.divergedEpoch {
 		w.stopForConflict()
 		return
 	}
-	e.conflictUntil, e.divergedEpoch = w.env.Steady()+conflictWindow, epoch
+	e.conflictUntil = w.env.Steady() + conflictWindow
+	e.divergedEpoch = epoch
 	w.copyAgain("the endpoint had changes of another history, from before a rollback or from another sender")
 }
 

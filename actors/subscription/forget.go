@@ -19,7 +19,8 @@ func keyTag(key string) uint32 { return crc32.ChecksumIEEE([]byte(key)) }
 // onForget drops the queued and the skipped events of an actor that was erased at a time. The master
 // adds this send to the erasure, which is not complete until it is delivered.
 func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) {
-	c, id := tx.State.GetCursor(), tx.From()
+	c := tx.State.GetCursor()
+	id := tx.From()
 	if c.GetSubscription().GetKind() != id.Kind {
 		return &emptypb.Empty{}, nil
 	}
@@ -53,7 +54,8 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 
 // forgetCopied removes an erased key from a feed's failure, and from the progress of its copy, which then repeats some rows.
 func forgetCopied(c *messages.SubscriptionCursor, key string) {
-	at, failed := c.GetFeed().GetCopy(), c.GetFailure().GetEvent().GetEvent()
+	at := c.GetFeed().GetCopy()
+	failed := c.GetFailure().GetEvent().GetEvent()
 	if at == nil && failed == nil {
 		return
 	}

@@ -60,7 +60,8 @@ func peek(from actors.Reader, q *messages.EventQueue, i uint64) *messages.Outbou
 
 // push appends an event to the queue of its actor.
 func push(tx turn, e *messages.OutboundEvent) {
-	c, key := tx.State.GetCursor(), e.GetEvent().GetKey()
+	c := tx.State.GetCursor()
+	key := e.GetEvent().GetKey()
 	q := queueOf(c, key)
 	if q == nil {
 		c.LastNumber++
@@ -79,7 +80,8 @@ func pop(tx turn, q *messages.EventQueue) {
 	queued.Delete(tx, entryKey(q, 0))
 	q.First++
 	q.Length--
-	q.Attempts, q.Error, q.Due = 0, "", tx.Now().UnixNano()
+	q.Attempts, q.Error = 0, ""
+	q.Due = tx.Now().UnixNano()
 	if q.GetLength() == 0 {
 		c.Queues = slices.DeleteFunc(c.GetQueues(), func(other *messages.EventQueue) bool { return other == q })
 	}

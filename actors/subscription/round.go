@@ -146,7 +146,7 @@ func (r *round) advance() {
 	for ; r.waiting+r.posts < postsMax && r.started < len(r.lanes); r.started++ {
 		r.enqueue(r.lanes[r.started])
 	}
-	if r.posts > 0 || r.waiting > 0 && !r.interrupted {
+	if r.posts > 0 || (r.waiting > 0 && !r.interrupted) {
 		r.throttle.dispatch()
 		return
 	}
@@ -185,7 +185,8 @@ func (r *round) enqueue(l *lane) {
 }
 
 func (r *round) post(l *lane) {
-	w, e, key := r.w, l.events[0], l.change.GetKey()
+	w, e := r.w, l.events[0]
+	key := l.change.GetKey()
 	r.begin()
 	r.posts++
 	var late *overduePost
@@ -219,7 +220,8 @@ func (r *round) post(l *lane) {
 func (r *round) record(l *lane, err error) {
 	id := l.events[0].GetId()
 	if err != nil {
-		l.change.Failed, l.change.Error = id, actors.ErrorText(err.Error(), errorBytesMax)
+		l.change.Error = actors.ErrorText(err.Error(), errorBytesMax)
+		l.change.Failed = id
 		l.change.RetryAfter = int64(endpointError(err).RetryAfter)
 		return
 	}

@@ -195,7 +195,7 @@ func (c *Children) Quarantine(ctx actor.Context, name, reason string) error {
 // Release restarts a quarantined or abandoned child, and resets its failures.
 func (c *Children) Release(name string) error {
 	ch := c.byName[name]
-	if ch == nil || ch.state != InQuarantine && ch.state != Abandoned {
+	if ch == nil || (ch.state != InQuarantine && ch.state != Abandoned) {
 		return fmt.Errorf("%w %q is not quarantined", ErrName, name)
 	}
 	c.strategy.Forget(ch.pid)
@@ -236,7 +236,8 @@ func (c *Children) onFailed(ctx actor.Context, f *Failed) {
 		c.giveUp(ctx, f.PID.GetId(), f)
 		return
 	}
-	ch.attempt, ch.why = f.Attempt, why(f.Reason)
+	ch.why = why(f.Reason)
+	ch.attempt = f.Attempt
 	if ch.state != Running {
 		return // it is being stopped for another reason, which stays
 	}
@@ -263,7 +264,7 @@ func (c *Children) onTerminated(_ actor.Context, m *actor.Terminated) bool {
 		return false
 	}
 	ch.alive = false
-	if ch.state == Leaving || ch.state == Running && !ch.failed {
+	if ch.state == Leaving || (ch.state == Running && !ch.failed) {
 		// The child was stopped, or stopped itself. Neither is a failure.
 		c.remove(ch)
 	}

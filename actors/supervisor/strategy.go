@@ -68,7 +68,7 @@ func (s *Strategy) react(child *actor.PID, reason any) *Failed {
 	}
 	verdict := budget.Record(s.now)
 	f := &Failed{PID: child, Reason: reason, Attempt: budget.Attempt()}
-	if verdict == Exhausted || s.decide != nil && s.decide(child.GetId(), reason) == StopAndReport {
+	if verdict == Exhausted || (s.decide != nil && s.decide(child.GetId(), reason) == StopAndReport) {
 		f.GiveUp = true
 		return f
 	}

@@ -20,7 +20,8 @@ import (
 // rules only logs a warning. A value that has more than 256 bytes, or is not UTF-8, is stored as its start and a
 // digest; a filter with the whole value still finds the run.
 func (r *Run) SetAttribute(name, value string) {
-	c, state := &r.cursor, r.state()
+	c := &r.cursor
+	state := r.state()
 	if c.attributes == nil {
 		c.attributes = map[string]string{}
 		maps.Copy(c.attributes, inheritedAttributes(state))
@@ -70,6 +71,8 @@ func (t *turn) setAttributes(attributes map[string]string) {
 	if maps.Equal(attributes, s.GetInfo().GetAttributes()) {
 		return
 	}
-	s.InheritedAttributes, s.AttributesRound = inheritedAttributes(s), s.GetInfo().GetRound()
-	s.Info.Attributes, s.AttributePairs = maps.Clone(attributes), runlist.AttributePairs(attributes)
+	s.InheritedAttributes = inheritedAttributes(s)
+	s.AttributesRound = s.GetInfo().GetRound()
+	s.Info.Attributes = maps.Clone(attributes)
+	s.AttributePairs = runlist.AttributePairs(attributes)
 }

@@ -71,7 +71,8 @@ func TestAttributesAreTheSameAfterARestart(t *testing.T) {
 		return in, nil
 	}
 	for _, restarts := range []bool{false, true} {
-		f, want := started(t, run), attributes{"inherited": "yes"}
+		f := started(t, run)
+		want := attributes{"inherited": "yes"}
 		for i := range steps {
 			want[fmt.Sprint(i)] = "set"
 			delete(want, fmt.Sprint(i-kept))

@@ -35,7 +35,8 @@ func (c *cache) Close() { c.dropFunction() }
 // load returns the cache of a run, with its whole journal. A long journal makes the turn yield, so call load
 // before any effect.
 func load(tx journal.Tx) *cache {
-	engine, state := actors.ForLibrary(tx), tx.State
+	engine := actors.ForLibrary(tx)
+	state := tx.State
 	c, _ := (*engine.Cache()).(*cache)
 	if c == nil || c.revision != state.GetRevision() || !bytes.Equal(c.nonce, state.GetNonce()) {
 		c = &cache{journal: &journal.Journal{}}
@@ -49,7 +50,8 @@ func load(tx journal.Tx) *cache {
 
 // keep leaves the cache for the turn that follows the current state.
 func (c *cache) keep(tx journal.Tx) {
-	c.nonce, c.revision = tx.State.GetNonce(), tx.State.GetRevision()
+	c.nonce = tx.State.GetNonce()
+	c.revision = tx.State.GetRevision()
 	*actors.ForLibrary(tx).Cache() = c
 }
 

@@ -137,7 +137,8 @@ func TestCommitAfterTheLastCallCountsDuringACancellation(t *testing.T) {
 
 func TestFunctionNeverSeesAnInterruption(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
-		a, timer := task(r, "a"), r.Timer("limit", day)
+		a := task(r, "a")
+		timer := r.Timer("limit", day)
 		workflow.First(r, "race", a, timer, ping.Next(r, "ping"))
 		return say("got past the race"), nil
 	})

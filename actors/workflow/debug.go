@@ -88,17 +88,25 @@ func (d *definition) replayTurn(tx journal.Tx) *runpb.ReplayReport {
 	report := &runpb.ReplayReport{Kind: tx.Actor().Kind, Recorded: recorded}
 	switch {
 	case c.parked != nil:
-		report.Outcome, report.Step, report.Parked = rundebug.Parked, c.parked.GetStep(), c.parked
+		report.Outcome = rundebug.Parked
+		report.Step = c.parked.GetStep()
+		report.Parked = c.parked
 	case t.journal.Len() > steps:
-		report.Outcome, report.Step = rundebug.NewStep, t.steps.row(steps).GetName()
+		report.Outcome = rundebug.NewStep
+		report.Step = t.steps.row(steps).GetName()
 	case c.suspended:
-		report.Outcome, report.Step = rundebug.Waiting, t.steps.row(c.awaited()).GetName()
+		report.Outcome = rundebug.Waiting
+		report.Step = t.steps.row(c.awaited()).GetName()
 	case c.failure != nil:
-		report.Outcome, report.Failure, report.Same = rundebug.Failed, c.failure, proto.Equal(c.failure, recorded.GetFailure())
+		report.Same = proto.Equal(c.failure, recorded.GetFailure())
+		report.Outcome, report.Failure = rundebug.Failed, c.failure
 	case c.next != nil:
-		report.Outcome, report.Result = rundebug.Continued, readable(c.next)
+		report.Result = readable(c.next)
+		report.Outcome = rundebug.Continued
 	default:
-		report.Outcome, report.Result, report.Same = rundebug.Completed, readable(c.result), sameMessage(c.result,
+		report.Outcome = rundebug.Completed
+		report.Result = readable(c.result)
+		report.Same = sameMessage(c.result,
 			state.GetInfo().GetResult())
 	}
 	return report

@@ -50,7 +50,8 @@ func (st *steps) row(position int) *runpb.Step { return st.journal.Step(st.tx, p
 
 // changed takes the changes of a step's row.
 func (st *steps) changed(position int) {
-	st.rows, st.bytes = st.rows+1, st.bytes+journal.Size(st.row(position))
+	st.bytes += journal.Size(st.row(position))
+	st.rows++
 	st.journal.Changed(position)
 }
 
@@ -73,11 +74,12 @@ func (st *steps) start(s *runpb.Step) {
 	if items := s.GetItems(); items != nil && items.GetMark() == 0 && actors.ForLibrary(st.tx).Allows(feature.ForkedItems) {
 		items.Mark = journal.Mark(s.GetId())
 	}
-	if s.GetType() == journal.Compensate || s.GetType() == journal.Commit || s.GetType() == journal.Map && s.GetItems().GetTotal() == 0 {
+	if s.GetType() == journal.Compensate || s.GetType() == journal.Commit || (s.GetType() == journal.Map && s.GetItems().GetTotal() == 0) {
 		st.end(position, journal.Done, nanos(st.now), nil)
 		return
 	}
-	st.rows, st.bytes = st.rows+1, st.bytes+journal.Size(s)
+	st.rows++
+	st.bytes += journal.Size(s)
 	st.launch(position)
 }
 
@@ -176,12 +178,14 @@ func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
 // finish stores the end of a task, call or child. A compensation that has failed stays open, and
 // gets the time of its next attempt.
 func (st *steps) finish(position int, e ending) {
-	s, now := st.row(position), nanos(st.now)
+	s := st.row(position)
+	now := nanos(st.now)
 	compensation := s.GetCompensates() != ""
 	if s.GetType() == journal.Task || compensation {
 		s.Attempts += e.attempts
 	}
-	s.Failure, s.Arrival = e.failure, st.arrival()
+	s.Failure = e.failure
+	s.Arrival = st.arrival()
 	switch limit := limitsOf(feature.LongRuns.InRun(st.tx.State)); {
 	case e.failure != nil && compensation:
 		s.DueTime = stamp(st.tx.Now().Add(backoff.Delay(retryMin, undoRetryMax, s.GetAttempts()-1)))

@@ -59,7 +59,8 @@ func TestOtherStepAtTheSamePositionHasAnotherID(t *testing.T) {
 		effects, _ = take("StepEnded", actors.Input{Task: &actors.TaskInfo{ID: effects.Works[0].GetUid()}})
 		return effects.Works[0].GetUid()
 	}
-	original, repeated := second(false), second(false)
+	original := second(false)
+	repeated := second(false)
 	if undo := second(true); repeated != original || undo == original {
 		t.Errorf("step b has the IDs %s and %s, and the compensation in its place %s", original, repeated, undo)
 	}

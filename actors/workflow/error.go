@@ -97,7 +97,9 @@ func (e *Error) Unwrap() error { return actors.Reject(e.Code, "%s", e.Message) }
 // failureOf converts the error that a function has returned. Context that the function has added by
 // wrapping stays in the message.
 func failureOf(err error) *runpb.Failure {
-	code, message, step := actors.FailureError, err.Error(), ""
+	code := actors.FailureError
+	message := err.Error()
+	step := ""
 	if e, ok := errors.AsType[*Error](err); ok {
 		code, step = e.Code, e.Step
 		if message == e.Error() {

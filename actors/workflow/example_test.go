@@ -75,7 +75,8 @@ func ExampleSignal_Receive() {
 		return wrapperspb.String("expired on " + r.Now().Weekday().String()), nil
 	}
 
-	ctx, client := context.Background(), actorstest.New(exampleT{}, workflow.Define(Approval, approve, workflow.Accept(Decide)))
+	ctx := context.Background()
+	client := actorstest.New(exampleT{}, workflow.Define(Approval, approve, workflow.Accept(Decide)))
 	Approval.Start(ctx, client, "laptop", wrapperspb.Int64(1200))
 	Approval.Start(ctx, client, "yacht", wrapperspb.Int64(900_000))
 	Decide.Call(ctx, client, "laptop", wrapperspb.String("approved"))
@@ -135,7 +136,8 @@ func ExampleWorkflow_Continue() {
 		return Subscription.Continue(r, wrapperspb.Int32(months.Value+1))
 	}
 
-	ctx, client := context.Background(), actorstest.New(exampleT{}, workflow.Define(Subscription, month, workflow.Accept(Unsubscribe)))
+	ctx := context.Background()
+	client := actorstest.New(exampleT{}, workflow.Define(Subscription, month, workflow.Accept(Unsubscribe)))
 	client.After(365*24*time.Hour, func() { Unsubscribe.Call(ctx, client, "ann", wrapperspb.String("moved away")) })
 	months, err := Subscription.Execute(ctx, client, "ann", wrapperspb.Int32(0))
 	fmt.Println(months.GetValue(), err)
@@ -155,7 +157,8 @@ func ExampleKeepVersion() {
 		return wrapperspb.String("version 2"), nil
 	}
 
-	ctx, client := context.Background(), actorstest.New(exampleT{}, workflow.Define(Reminder, v1))
+	ctx := context.Background()
+	client := actorstest.New(exampleT{}, workflow.Define(Reminder, v1))
 	Reminder.Start(ctx, client, "old", nil)
 	client.Deploy(workflow.Define(Reminder, v2, workflow.Version(2), workflow.KeepVersion(1, v1)))
 	Reminder.Start(ctx, client, "new", nil)

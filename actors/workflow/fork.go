@@ -66,7 +66,8 @@ func checkMayFork(tx journal.Tx) error {
 // survives failovers. Only those who may read the source know its nonce, without which no page is accepted.
 func (h handlers) startFork(tx journal.Tx, plan *runpb.ForkPlan) (*runpb.ForkStarted, error) {
 	err := checkMayFork(tx)
-	switch info, origin := tx.State.GetInfo(), plan.GetOrigin(); {
+	info := tx.State.GetInfo()
+	switch origin := plan.GetOrigin(); {
 	case err != nil:
 	case len(plan.GetSeed()) != nonceBytes || plan.GetRound() == 0 || actors.ValidateKey(origin.GetId()) != nil:
 		err = actors.Reject(CodeCannotFork, "the request is not a reply of %s", rundebug.PlanFork(tx.Actor().Kind))
@@ -83,12 +84,21 @@ func (h handlers) startFork(tx journal.Tx, plan *runpb.ForkPlan) (*runpb.ForkSta
 
 // beginCopy turns a new run into a fork.
 func (t *turn) beginCopy(plan *runpb.ForkPlan) {
-	s, origin := t.state, proto.CloneOf(plan.GetOrigin())
-	s.Info.ForkedFrom, s.Info.Round, s.RoundTime, s.InputDigest = origin, plan.GetRound(), plan.GetRoundTime(), nil
-	s.SourceNonce, s.Seed, s.ForkTime = plan.GetNonce(), plan.GetSeed(), plan.GetStepTime()
-	s.Info.Attributes, s.AttributePairs = plan.GetAttributes(), runlist.AttributePairs(plan.GetAttributes())
+	s := t.state
+	origin := proto.CloneOf(plan.GetOrigin())
+	s.Info.ForkedFrom = origin
+	s.Info.Round = plan.GetRound()
+	s.RoundTime = plan.GetRoundTime()
+	s.InputDigest = nil
+	s.SourceNonce = plan.GetNonce()
+	s.Seed = plan.GetSeed()
+	s.ForkTime = plan.GetStepTime()
+	s.AttributePairs = runlist.AttributePairs(plan.GetAttributes())
+	s.Info.Attributes = plan.GetAttributes()
 	s.Revision = plan.GetRevision() // new inputs must arrive after those of the copied steps
-	s.OriginId, s.Resumed, s.GuardsId = plan.GetOriginId(), proto.CloneOf(plan.GetResumed()), plan.GetGuardsId()
+	s.OriginId = plan.GetOriginId()
+	s.Resumed = proto.CloneOf(plan.GetResumed())
+	s.GuardsId = plan.GetGuardsId()
 	switch {
 	case origin.GetSteps() > 0:
 		t.pull(journal.FirstEntries(journal.StepsPart, uint64(origin.GetSteps())))

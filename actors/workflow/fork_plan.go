@@ -14,7 +14,8 @@ import (
 // planFork checks a fork at its source, which only notes the new ID.
 // Its verdict lasts: the steps that it accepts either can't change, or only wait.
 func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
-	state, info := tx.State, tx.State.GetInfo()
+	state := tx.State
+	info := tx.State.GetInfo()
 	switch err := checkMayFork(tx); {
 	case err != nil:
 		return nil, err
@@ -64,7 +65,7 @@ func resumable(tx journal.Tx, j *journal.Journal, position int) *runpb.Items {
 	}
 	for other := range j.FunctionSteps() {
 		m := j.Summary(other)
-		reverts := m.Any(journal.IsCompensated) || m.Any(journal.HasUndo) && !tx.State.GetInfo().GetEnded()
+		reverts := m.Any(journal.IsCompensated) || (m.Any(journal.HasUndo) && !tx.State.GetInfo().GetEnded())
 		if reverts && (other == position || !m.Any(journal.IsExternal)) {
 			return nil
 		}
@@ -112,9 +113,11 @@ func forkWarnings(tx journal.Tx, j *journal.Journal, origin *runpb.ForkOrigin) (
 // noStep rejects an unknown step. It looks for a similar name among as many of the last steps as a turn may read.
 func noStep(tx journal.Tx, j *journal.Journal, name string) error {
 	var names []string
-	for position, left := j.FunctionSteps()-1, journal.SliceBytes; position >= 0 && left > 0; position-- {
+	left := journal.SliceBytes
+	for position := j.FunctionSteps() - 1; position >= 0 && left > 0; position-- {
 		s := j.Step(tx, position)
-		names, left = append(names, s.GetName()), left-journal.ReadBytes-journal.Size(s)
+		names = append(names, s.GetName())
+		left = left - journal.ReadBytes - journal.Size(s)
 	}
 	advice := "To fork at a step that has not started, copy all steps"
 	if near := actors.Nearest(name, names); near != "" {

@@ -47,7 +47,8 @@ func TestForkRepeatsOnlyTheStepsFromTheChosenOne(t *testing.T) {
 			r.SetAttribute("customer", "ann")
 			return flow.Continue(r, say("second"))
 		}
-		random, began := r.Rand().Uint64(), r.Now()
+		random := r.Rand().Uint64()
+		began := r.Now()
 		a, _ := workflow.Call(r, "a", record, r.ID(), say("a"), undoCall("a")).Get()
 		b, err := task(r, "b").Get()
 		return say(fmt.Sprint(in.GetValue(), random, began, a.GetValue(), b.GetValue())), err
@@ -174,7 +175,9 @@ func TestForkDoesNotCompensateCopiedSteps(t *testing.T) {
 
 func TestForkReopensWaitsThatEndedAfterTheChosenStepStarted(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
-		early, late, unused := ping.Next(r, "early"), pong.Next(r, "late"), r.Timer("unused", day)
+		early := ping.Next(r, "early")
+		late := pong.Next(r, "late")
+		unused := r.Timer("unused", day)
 		workflow.First(r, "race", early, late, unused)
 		a, _ := early.Get()
 		_, _ = task(r, "chosen").Get()

@@ -144,7 +144,8 @@ func (p pending) decide(futures []Pending) {
 	for i, f := range futures {
 		blocked[i] = f.step().position
 		if e := f.step().end(); e.time != 0 && (first.time == 0 || e.before(first)) {
-			winner, first = f.step(), e
+			winner = f.step()
+			first = e
 		}
 	}
 	if first.time == 0 || !winner.settle() {
@@ -207,7 +208,8 @@ func (e end) before(other end) bool {
 
 // end returns the step's end. Sleeps and signals stay open in the journal until the function waits for them.
 func (p pending) end() end {
-	m, c := p.summary(), &p.r.cursor
+	m := p.summary()
+	c := &p.r.cursor
 	switch {
 	case m.Ended():
 		return end{time: m.Time, arrival: m.Arrival}
@@ -248,7 +250,8 @@ func (p pending) settle() bool {
 // store ends a sleep or a wait for a signal.
 func (p pending) store(e end) {
 	c := &p.r.cursor
-	switch s, steps := c.row(p.position), &c.t.steps; {
+	s := c.row(p.position)
+	switch steps := &c.t.steps; {
 	case e.signal != nil:
 		if limit := c.limits(); len(e.signal.GetMessage().GetValue()) > max(limit.resultsBytes-c.journal.Bytes, 0) {
 			c.park(CodeTooLarge, s.GetName(), "%s", limit.journalFull("signal"))

@@ -20,7 +20,9 @@ func TestAllWaitsForEveryStepAndReturnsTheFirstError(t *testing.T) {
 
 func TestAllOfDifferentSteps(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
-		first, second, a := ping.Next(r, "first"), ping.Next(r, "second"), task(r, "a")
+		first := ping.Next(r, "first")
+		second := ping.Next(r, "second")
+		a := task(r, "a")
 		if err := workflow.All(r, r.Timer("long", 2*day), r.Timer("short", day), first, second, a, a); err != nil {
 			return nil, err
 		}
@@ -35,7 +37,8 @@ func TestAllOfDifferentSteps(t *testing.T) {
 
 // race returns the index of the winner, and then waits for the other steps.
 func race(r *workflow.Run, _ Text) (Text, error) {
-	a, b := task(r, "a"), task(r, "b")
+	a := task(r, "a")
+	b := task(r, "b")
 	winner := workflow.First(r, "race", a, b, r.Timer("limit", time.Hour))
 	workflow.All(r, a, b)
 	return say(fmt.Sprint(winner)), nil
@@ -65,7 +68,10 @@ func TestEarliestStepWinsALateRace(t *testing.T) {
 		"0": {"a", "b", "s", "t"}, "1": {"b", "t", "s", "a"}, "2": {"s", "a", "b", "t"}, "3": {"t", "s", "b", "a"},
 	} {
 		f := newFixture(t, func(r *workflow.Run, _ Text) (Text, error) {
-			a, b, s, timer := task(r, "a"), task(r, "b"), ping.Next(r, "s"), r.Timer("t", time.Hour)
+			a := task(r, "a")
+			b := task(r, "b")
+			s := ping.Next(r, "s")
+			timer := r.Timer("t", time.Hour)
 			r.Sleep("busy", day)
 			return say(fmt.Sprint(workflow.First(r, "race", a, b, s, timer))), nil
 		})
@@ -130,7 +136,10 @@ func TestFutureCancel(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
 		ended := task(r, "ended")
 		ended.Get()
-		open, sent, signal, timer := task(r, "open"), call(r, "call"), ping.Next(r, "signal"), r.Timer("timer", day)
+		open := task(r, "open")
+		sent := call(r, "call")
+		signal := ping.Next(r, "signal")
+		timer := r.Timer("timer", day)
 		timer.Cancel()
 		_, err := timer.Get()
 		text := outcome(nil, err)

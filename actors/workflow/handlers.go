@@ -16,7 +16,9 @@ import (
 type handlers struct{ *definition }
 
 func (h handlers) options() []actors.Option {
-	k, q, w := h.methods, queries(h), mapWorker(h)
+	k := h.methods
+	q := queries(h)
+	w := mapWorker(h)
 	return []actors.Option{
 		actors.On(k.cancel(), reported(h.cancel)), actors.On(k.retry(), h.retry), actors.On(k.erase(), h.erase),
 		actors.Read(k.status(), q.status), actors.Read(k.timeline(), q.timeline), actors.Read(k.readProgress(), readProgress),
@@ -32,7 +34,8 @@ func (h handlers) options() []actors.Option {
 func reported[Req, Rep any](handle func(journal.Tx, Req) (Rep, error)) func(journal.Tx, Req) (Rep, error) {
 	return func(tx journal.Tx, request Req) (Rep, error) {
 		reply, err := handle(tx, request)
-		r, engine := actors.RejectionOf(err), actors.ForLibrary(tx)
+		r := actors.RejectionOf(err)
+		engine := actors.ForLibrary(tx)
 		if r != nil && tx.From().Kind != "" && !engine.SenderHandlesRejection() {
 			engine.Warn("a run rejected a send, and its sender has no IfRejected", "from", tx.From().String(),
 				"code", r.GetCode(), "reason", r.GetMessage())
@@ -61,7 +64,10 @@ func (h handlers) stopRun(tx journal.Tx, reason string, forced, overdue bool) {
 	if tx.State.GetInfo().GetEnded() {
 		return
 	}
-	mark := func(s *runpb.Run) { s.Forced, s.Overdue = s.GetForced() || forced, s.GetOverdue() || overdue }
+	mark := func(s *runpb.Run) {
+		s.Forced = s.GetForced() || forced
+		s.Overdue = s.GetOverdue() || overdue
+	}
 	mark(tx.State) // so that the turn does not begin with the function, which may hang
 	takeTurn(h.definition, tx, func(t *turn) {
 		mark(t.state)
@@ -73,7 +79,8 @@ func (h handlers) stopRun(tx journal.Tx, reason string, forced, overdue bool) {
 // once, or it would wait forever for a child that was deleted, or whose end was discarded. Sends keep
 // their order, so the step has already ended if an earlier answer was on its way.
 func (h handlers) cancelChild(tx journal.Tx, m *runpb.CancelChild) (*emptypb.Empty, error) {
-	parent, info := tx.From(), tx.State.GetInfo()
+	parent := tx.From()
+	info := tx.State.GetInfo()
 	if watchers := tx.State.GetWatchers(); len(watchers) > 0 && watchers[0].GetStepId() == tx.CorrelationID() {
 		h.stopRun(tx, fmt.Sprintf("canceled by its parent %s", parent), false, m.GetOverdue())
 		return nil, nil
@@ -110,7 +117,8 @@ func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) 
 
 // stepEnded handles the result or failure of a task or call, and the failure of a child's start.
 func (h handlers) stepEnded(tx journal.Tx, result raw) (*emptypb.Empty, error) {
-	id, e := tx.CorrelationID(), ending{result: bytesOf(result), failure: turnFailure(tx), attempts: 1}
+	id := tx.CorrelationID()
+	e := ending{result: bytesOf(result), failure: turnFailure(tx), attempts: 1}
 	if task := tx.Task(); task.ID != "" {
 		id, e.attempts = task.ID, uint32(task.Attempt)
 	}

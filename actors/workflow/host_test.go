@@ -200,7 +200,8 @@ func TestFullJournalRefusesTheNextStep(t *testing.T) {
 	})
 	h.call("Start", nil)
 	// The journal counts the items of a map without reading them.
-	row, name := &runpb.Step{}, "journal/"+actors.OrderedKey(0)
+	row := &runpb.Step{}
+	name := "journal/" + actors.OrderedKey(0)
 	proto.Unmarshal(h.entries[name], row)
 	row.Items.Bytes = workflow.JournalBytesMax - 1000
 	h.entries[name], _ = proto.Marshal(row)
@@ -293,7 +294,8 @@ func TestLevel3WritesOnlyWhatOlderProgramsUnderstand(t *testing.T) {
 		if r.Round() == 2 {
 			return tasks("a")(r, in)
 		}
-		x, y := task(r, "x", undoTask("x")), task(r, "y", undoTask("y"))
+		x := task(r, "x", undoTask("x"))
+		y := task(r, "y", undoTask("y"))
 		workflow.First(r, "race", x, y)
 		y.Cancel()
 		lengthened(steps(func(r *workflow.Run) { ping.Next(r, "go").Get() }), 990)(r, in)
@@ -317,7 +319,8 @@ func TestLevel3WritesOnlyWhatOlderProgramsUnderstand(t *testing.T) {
 
 // A new master, or that of a map's worker, may learn of the level later than the run did.
 func TestTurnWaitsUntilItsNodeKnowsTheLevel(t *testing.T) {
-	run, worker := newHost(t, true, tasks("a")), newHost(t, true, broken)
+	run := newHost(t, true, tasks("a"))
+	worker := newHost(t, true, broken)
 	run.call("Start", nil)
 	for h, c := range map[*host]struct {
 		method  string
@@ -393,7 +396,8 @@ func TestLoggerWritesTheLineAfterACancellationThatHadNoRoom(t *testing.T) {
 }
 
 func TestRejectedSendsAreLoggedUnlessSomeoneLearnsOfThem(t *testing.T) {
-	h, sent := newHost(t, true, tasks("a")), actors.Input{From: actors.ActorID{Kind: "ledger", Key: "book"}}
+	h := newHost(t, true, tasks("a"))
+	sent := actors.Input{From: actors.ActorID{Kind: "ledger", Key: "book"}}
 	const warning = `msg="a run rejected a send, and its sender has no IfRejected"`
 	rejectAll := func(in actors.Input, methods ...string) {
 		for _, method := range methods {

@@ -271,7 +271,8 @@ func (m *mapStep) feed() {
 
 // requireItems parks the run unless the function passes the items that the map has started with.
 func (m *mapStep) requireItems(s *runpb.Step) {
-	c, stored := &m.r.cursor, s.GetItems()
+	c := &m.r.cursor
+	stored := s.GetItems()
 	if total := int(stored.GetTotal()); total != m.total {
 		c.park(parkedMismatch, m.name, "the map %q has %d items in the journal, but the function passes %d. %s",
 			m.name, total, m.total, restoreAdvice)

@@ -29,14 +29,16 @@ func (st *steps) startItem(position int, request *anypb.Any) {
 	st.methods.startItem().Send(st.tx, workerKey(s.GetId(), start.GetIndex()), start)
 	st.sent(len(request.GetValue()))
 	traceEffect(st.tx, s)
-	st.tx.State.NoItems, st.tx.State.BusyMap = false, s.GetId()
+	st.tx.State.NoItems = false
+	st.tx.State.BusyMap = s.GetId()
 	s.Items.Started++
 	st.journal.Changed(position) // the row is written once, however many items start
 }
 
 // keepItem ends the next item of a map with the result that a fork has copied, and reports whether there is one.
 func (st *steps) keepItem(position int) bool {
-	items, resumed := st.row(position).GetItems(), st.tx.State.GetResumed()
+	items := st.row(position).GetItems()
+	resumed := st.tx.State.GetResumed()
 	if resumed.GetDone() == 0 || resumed.GetMark() != items.GetMark() {
 		return false
 	}
@@ -60,7 +62,8 @@ func (h handlers) itemEnded(tx journal.Tx, m *runpb.ItemEnded) (*emptypb.Empty, 
 // finishItem stores the outcome of an item, and ends the map after its last one.
 func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 	s := st.row(position)
-	items, failure := s.GetItems(), item.GetFailure()
+	items := s.GetItems()
+	failure := item.GetFailure()
 	switch {
 	case failure == nil:
 		items.Done++
@@ -119,7 +122,8 @@ func (st *steps) stopMap(position int, await bool) {
 
 // endMap ends a map that has failed or was stopped.
 func (st *steps) endMap(position int) {
-	s, status := st.row(position), journal.Failed
+	s := st.row(position)
+	status := journal.Failed
 	s.Items.Canceled += runlist.RunningItems(s.GetItems())
 	if s.GetFailure() == nil {
 		status = st.stoppedStatus()

@@ -165,7 +165,7 @@ func TestMapSurvivesEveryFault(t *testing.T) {
 	actorstest.Explore(t, func(t *testing.T, w *actorstest.World) {
 		f.effects, f.ids = nil, map[string][]string{}
 		out, err := flow.Execute(t.Context(), w, "top", nil)
-		if err == nil && out.GetValue() != "a!b!c!" || err != nil && len(f.effects) > 0 && f.effects[len(f.effects)-1] != "undo all" {
+		if (err == nil && out.GetValue() != "a!b!c!") || (err != nil && len(f.effects) > 0 && f.effects[len(f.effects)-1] != "undo all") {
 			t.Errorf("the run ended with %q and the effects %q", outcome(out, err), f.effects)
 		}
 		for request, ids := range f.ids {
@@ -253,7 +253,7 @@ func TestResultsBeyondTheMemoryNeedMapSeq(t *testing.T) {
 	}
 	h.wantParked("too_large", "workflow.MapSeq")
 
-	h.live, h.behavior = nil, (&fixture{}).define(func(r *workflow.Run, _ Text) (Text, error) {
+	h.behavior = (&fixture{}).define(func(r *workflow.Run, _ Text) (Text, error) {
 		results, err := workflow.MapSeq(r, "all", job, slices.Repeat(texts("a"), n))
 		size := 0
 		for result := range results {
@@ -261,6 +261,7 @@ func TestResultsBeyondTheMemoryNeedMapSeq(t *testing.T) {
 		}
 		return say(fmt.Sprint(size)), err
 	})
+	h.live = nil
 	h.call("Retry", nil)
 	h.wantResult(fmt.Sprint(n << 20))
 }

@@ -28,7 +28,9 @@ func (h mapWorker) start(tx journal.Tx, m *runpb.StartItem) (*emptypb.Empty, err
 	if tx.State.GetWorker() == nil {
 		tx.State.Worker = &runpb.MapWorker{Run: tx.From().Key, StepId: m.GetStepId(), Step: m.GetStep(), Task: m.GetTask()}
 	}
-	w, returned, engine := tx.State.GetWorker(), h.methods.itemReturned(), actors.ForLibrary(tx)
+	w := tx.State.GetWorker()
+	returned := h.methods.itemReturned()
+	engine := actors.ForLibrary(tx)
 	w.Open = append(w.Open, m.GetIndex())
 	h.task(w).Go(tx, rawOf(&anypb.Any{Value: m.GetRequest()}), returned,
 		actors.Labeled(itemLabel(w, m.GetIndex())), actors.IfFailed(returned, nil))
@@ -41,7 +43,8 @@ func (h mapWorker) start(tx journal.Tx, m *runpb.StartItem) (*emptypb.Empty, err
 
 // returned passes the result or the failure of an item's task to the run.
 func (h mapWorker) returned(tx journal.Tx, result raw) (*emptypb.Empty, error) {
-	w, label := tx.State.GetWorker(), tx.Task().Label
+	w := tx.State.GetWorker()
+	label := tx.Task().Label
 	i := slices.IndexFunc(w.GetOpen(), func(index uint32) bool { return itemLabel(w, index) == label })
 	if i < 0 {
 		return nil, nil

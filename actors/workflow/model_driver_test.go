@@ -189,7 +189,7 @@ func (w *driver) observe() (open bool) {
 		}
 	}
 	w.history = append(w.history, sum.Sum32())
-	w.unfitLate = w.unfitLate || w.unfit && !w.Now().Before(w.deadline())
+	w.unfitLate = w.unfitLate || (w.unfit && !w.Now().Before(w.deadline()))
 	if w.restarts {
 		w.Restart()
 	}
@@ -198,7 +198,8 @@ func (w *driver) observe() (open bool) {
 
 // actionOf returns the name of the action that a send belongs to, if it starts one.
 func actionOf(send *actorstest.Send) string {
-	request, item := say(""), &runpb.StartItem{}
+	request := say("")
+	item := &runpb.StartItem{}
 	switch {
 	case send.Method == "Launch" || send.Method == "Start":
 		return send.To.Key
@@ -217,7 +218,8 @@ func (w *driver) idleTasks() []*actorstest.Task {
 
 // act does one thing that a cluster, a caller or an operator could do.
 func (w *driver) act() {
-	tasks, sends := w.idleTasks(), len(w.Sent())
+	tasks := w.idleTasks()
+	sends := len(w.Sent())
 	switch n := w.rng.IntN(100); {
 	case n < 2:
 		w.redeploy(true)
@@ -294,7 +296,8 @@ func (w *driver) stopRun() {
 		w.strike()
 		return
 	}
-	w.running, w.meanwhile = tasks[w.rng.IntN(len(tasks))], func() {
+	w.running = tasks[w.rng.IntN(len(tasks))]
+	w.meanwhile = func() {
 		w.strike()
 		for w.observe(); len(w.Sent())+len(w.idleTasks()) > 0; w.observe() {
 			w.work()
@@ -318,7 +321,8 @@ func (w *driver) strike() {
 		w.staysUnfit = true
 		w.redeploy(true)
 	default:
-		w.fault, w.begunAtFault = w.stop, maps.Clone(w.begun)
+		w.fault = w.stop
+		w.begunAtFault = maps.Clone(w.begun)
 		w.redeploy(w.unfit)
 	}
 }

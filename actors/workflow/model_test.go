@@ -131,7 +131,8 @@ type reckoning struct {
 func (w *driver) reckon(id string, rounds uint64, mayCancel bool) (k reckoning) {
 	going, settled := true, true
 	for _, b := range w.programs[id] {
-		ended, succeeded := !w.isFaulty(b), true
+		ended := !w.isFaulty(b)
+		succeeded := true
 		for _, a := range b.actions {
 			// A task that is canceled in the turn of its start shows only by its compensation.
 			if !w.begun[a.name] && (!a.runsTasks() || !slices.Contains(w.effects, "undo "+a.name)) {
@@ -160,7 +161,8 @@ func (w *driver) reckon(id string, rounds uint64, mayCancel bool) (k reckoning) 
 		case b.then == "commit":
 			k.debts = nil
 		case b.then == "continue" && settled && rounds > 1:
-			k.paid, k.debts, k.lastDebts = append(k.paid, undos(k.debts, isLoser)...), nil, nil
+			k.paid = append(k.paid, undos(k.debts, isLoser)...)
+			k.debts, k.lastDebts = nil, nil
 			rounds--
 		case b.then == "continue":
 			going, k.returned = false, true
@@ -189,7 +191,7 @@ func undos(debts []debt, wanted func(debt) bool) (effects []string) {
 // compensated its losers. A run that ends without its function may lack the function's last Compensate or Commit.
 func (k reckoning) allows(got []string, cutShort bool) bool {
 	losers := undos(k.debts, isLoser)
-	for n := 0; n == 0 || k.returned && n <= len(losers); n++ {
+	for n := 0; n == 0 || (k.returned && n <= len(losers)); n++ {
 		rest := undos(k.debts, func(d debt) bool { return !slices.Contains(losers[:n], "undo "+d.name) })
 		if slices.Equal(got, slices.Concat(k.paid, losers[:n], rest)) {
 			return true
@@ -203,13 +205,13 @@ func (w *driver) expect(id string, mayCancel bool) string {
 	info := w.state(id).GetInfo()
 	late := !info.GetEndTime().AsTime().Before(w.deadline())
 	gaveUp := strings.Contains(info.GetFailure().GetMessage(), "the function could not finish")
-	if gaveUp && (!late || !w.unfitLate && w.fault != "panic") {
+	if gaveUp && (!late || (!w.unfitLate && w.fault != "panic")) {
 		w.t.Errorf("%s has given up a function that works: %v", id, info.GetFailure())
 	}
 	if round := w.stoppedIn[id]; round != 0 && round != info.GetRound() {
 		w.t.Errorf("%s was stopped in round %d, and has ended in round %d", id, round, info.GetRound())
 	}
-	cutShort := gaveUp || id == top.Key && w.stop == "force"
+	cutShort := gaveUp || (id == top.Key && w.stop == "force")
 	k := w.reckon(id, info.GetRound(), mayCancel || late || w.fault != "")
 	got := slices.DeleteFunc(slices.Clone(w.effects), func(effect string) bool {
 		rest, ok := strings.CutPrefix(effect, "undo "+id+".")
@@ -282,7 +284,8 @@ func (w *driver) expectMap(a action) (ended bool) {
 // expectSignals checks that each step of the run top has received the oldest signal that it waited for, and that
 // the run has counted the rest.
 func (w *driver) expectSignals() {
-	timeline, input := w.timeline(), say("")
+	timeline := w.timeline()
+	input := say("")
 	timeline.GetInput().UnmarshalTo(input)
 	_, received, _ := strings.Cut(input.GetValue(), ":")
 	for _, s := range timeline.GetSteps() {

@@ -19,7 +19,7 @@ const nextRunDelay = time.Second
 
 // needsNewRun reports whether a signal of AcceptAndStart is for another run than the current one.
 func needsNewRun(tx journal.Tx) bool {
-	return tx.State.GetInfo() == nil || whyClosed(tx) != "" && actors.ForLibrary(tx).Allows(feature.NextRuns)
+	return tx.State.GetInfo() == nil || (whyClosed(tx) != "" && actors.ForLibrary(tx).Allows(feature.NextRuns))
 }
 
 // heldSignals counts the signals for the next run.
@@ -45,7 +45,8 @@ func (h handlers) signalNext(tx journal.Tx, next *runpb.NextRun, signal *runpb.S
 
 // beginNext replaces a run that is over with the next one, if a signal has asked for it.
 func (t *turn) beginNext() {
-	s, next := t.state, t.state.GetNext()
+	s := t.state
+	next := t.state.GetNext()
 	if next == nil || !isOver(s) {
 		return
 	}
@@ -54,7 +55,8 @@ func (t *turn) beginNext() {
 		return
 	}
 	t.journal = t.journal.NextRound(s)
-	noItems, relatedKnown := s.GetNoItems(), s.GetRelatedKnown()
+	noItems := s.GetNoItems()
+	relatedKnown := s.GetRelatedKnown()
 	*s = runpb.Run{
 		Revision: s.GetRevision(), Wake: s.GetWake(), Level4: s.GetLevel4(), StaleSteps: s.GetStaleSteps(), StaleItems: s.GetStaleItems(),
 		SignalsSeen: s.GetSignalsSeen(), SignalsQueued: heldSignals(s),

@@ -204,7 +204,8 @@ func TestChangedWaitsParkTheRun(t *testing.T) {
 		f := started(t, race)
 		f.run("b")
 		f.deploy(steps(func(r *workflow.Run) {
-			a, b := task(r, "a"), task(r, "b")
+			a := task(r, "a")
+			b := task(r, "b")
 			r.Timer("limit", time.Hour)
 			changed(r, a, b)
 		}))
@@ -229,7 +230,8 @@ func TestCompatibleChangesNeedNoVersion(t *testing.T) {
 }
 
 func TestUpgradeAndRollback(t *testing.T) {
-	v1, v2 := tasks("charge", "ship"), tasks("check", "pay")
+	v1 := tasks("charge", "ship")
+	v2 := tasks("check", "pay")
 	f := newFixture(t, v1)
 	f.must(flow.Start(t.Context(), f, "old", nil))
 	f.deploy(v2, workflow.Version(2), workflow.KeepVersion(1, v1))
@@ -251,7 +253,8 @@ func TestParkedRunTriesAgainLessAndLessOften(t *testing.T) {
 	since := f.info().GetParked().GetSince().AsTime()
 	wantRetry := func(want time.Duration) {
 		t.Helper()
-		p, timers := f.info().GetParked(), f.Timers(top)
+		p := f.info().GetParked()
+		timers := f.Timers(top)
 		if at := p.GetRetryTime().AsTime(); at.Sub(f.Now()) != want ||
 			len(timers) != 1 || timers[0].Due != at || p.GetSince().AsTime() != since {
 			t.Errorf("at %v, the run is parked with %v and the timers %v; want a retry in %v", f.Now(), p, timers, want)

@@ -80,7 +80,8 @@ func (st *steps) withProgress(s *runpb.Step, options ...actors.TaskOption) []act
 // publish stores a report. It leaves the run's state alone, so the cache stays valid, and callers that wait for the
 // status don't wake.
 func publish(tx journal.Tx, m proto.Message) error {
-	task, info := tx.Task(), tx.State.GetInfo()
+	task := tx.Task()
+	info := tx.State.GetInfo()
 	if task.ID == "" || info == nil || info.GetEnded() {
 		return actors.Reject(CodeEnded, "%s has no open task that could report", tx.Actor())
 	}
@@ -100,7 +101,8 @@ func readProgress(v view, m *runpb.ProgressRequest) (*runpb.ProgressPage, error)
 		return nil, noRun(v.Actor())
 	}
 	kept := journal.KeptReports(v)
-	newest, after := kept.GetNewest(), max(m.GetAfter(), kept.GetDropped())
+	newest := kept.GetNewest()
+	after := max(m.GetAfter(), kept.GetDropped())
 	if after > newest {
 		return nil, actors.Reject(CodeNoReport, "%s has no report %d: its last one is %d. Another run had this ID; read from the start",
 			v.Actor(), after, newest)
@@ -110,7 +112,9 @@ func readProgress(v view, m *runpb.ProgressRequest) (*runpb.ProgressPage, error)
 	}
 	page, size := &runpb.ProgressPage{}, 0
 	for _, r := range journal.Reports(v, after) {
-		page.Reports, size, after = append(page.Reports, r), size+journal.ReportSize(r), r.GetNumber()
+		page.Reports = append(page.Reports, r)
+		size += journal.ReportSize(r)
+		after = r.GetNumber()
 		if size >= progressPageBytes {
 			break
 		}

@@ -84,17 +84,20 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 // fillSteps adds the steps that a request selects to a page.
 func fillSteps(v view, m *runpb.TimelineRequest, page *runpb.Timeline) {
 	total := v.State.GetInfo().GetSteps()
-	end, steps := min(m.GetBefore(), total), journal.Read(v, v.State, m.GetOffset())
+	end := min(m.GetBefore(), total)
+	steps := journal.Read(v, v.State, m.GetOffset())
 	if m.GetBefore() > 0 {
 		steps = journal.ReadBackward(v, end)
 	}
 	size := 0
 	for _, s := range steps {
-		s.Request, s.Result = readable(s.GetRequest()), readable(s.GetResult())
+		s.Request = readable(s.GetRequest())
+		s.Result = readable(s.GetResult())
 		if s.GetUndo() != nil {
 			s.Undo.Request = readable(s.GetUndo().GetRequest())
 		}
-		page.Steps, size = append(page.Steps, s), size+proto.Size(s)
+		page.Steps = append(page.Steps, s)
+		size += proto.Size(s)
 		if size >= pageBytes || len(page.GetSteps()) == int(m.GetLimit()) {
 			break
 		}

@@ -20,7 +20,7 @@ type request interface{ Caller() actors.Caller }
 // visibleInfo returns the status that the caller may see. It does not change info.
 func visibleInfo(r request, info *runpb.Info) *runpb.Info {
 	panicked := info.GetParked().GetCode() == parkedPanic
-	if !panicked && !isError(info.GetFailure()) && !slices.ContainsFunc(info.GetWaiting(), hasError) || !r.Caller().EndUser {
+	if (!panicked && !isError(info.GetFailure()) && !slices.ContainsFunc(info.GetWaiting(), hasError)) || !r.Caller().EndUser {
 		return info
 	}
 	info = proto.CloneOf(info)

@@ -176,7 +176,8 @@ func (c *cursor) lastName() string {
 func (c *cursor) limits() limits { return limitsOf(feature.LongRuns.InRun(c.t.state)) }
 
 func (c *cursor) park(code, step, format string, args ...any) {
-	c.parked, c.left = parkedf(code, step, format, args...), true
+	c.parked = parkedf(code, step, format, args...)
+	c.left = true
 	panic(leaveError{})
 }
 
@@ -231,7 +232,8 @@ func (c *cursor) requireEnd(action string) {
 // and the step starts.
 func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 	c.check()
-	j, position := c.journal, c.position()
+	j := c.journal
+	position := c.position()
 	for position == j.Len() {
 		if !c.held() {
 			c.add(want, fill)
@@ -259,7 +261,8 @@ func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 
 // add starts a new step, or leaves the function.
 func (c *cursor) add(want target, fill func(s *runpb.Step)) {
-	j, limit := c.journal, c.limits()
+	j := c.journal
+	limit := c.limits()
 	bookkeeping := want.typ == journal.Compensate || want.typ == journal.Commit || want.typ == journal.First
 	switch {
 	case c.t.stopping() && !bookkeeping:
@@ -270,7 +273,7 @@ func (c *cursor) add(want target, fill func(s *runpb.Step)) {
 			c.position()+1, want.name, NameBytesMax)
 	case j.Named(want.name) >= 0:
 		c.park(parkedDuplicate, want.name, "two steps are named %q. Give each its own name; in a loop, add the index", want.name)
-	case j.Len() >= limit.steps && !bookkeeping || j.Len() >= 2*limit.steps:
+	case (j.Len() >= limit.steps && !bookkeeping) || j.Len() >= 2*limit.steps:
 		c.park(CodeTooLarge, want.name, "the journal is full: a round has at most %d steps (workflow.StepsMax). "+
 			"Start a new round with Continue, or use workflow.Map or child workflows%s", limit.steps, limit.advice)
 	case !c.t.steps.hasRoom():
@@ -296,7 +299,8 @@ func (c *cursor) requireSpace(step string, size int) {
 // encode packs a message of the function, or parks the run. An empty step means the last one.
 func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 	a, err := pack(m)
-	size, limit := len(a.GetValue()), c.limits()
+	size := len(a.GetValue())
+	limit := c.limits()
 	if err == nil && size <= limit.messageBytes {
 		return a
 	}

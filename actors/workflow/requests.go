@@ -60,7 +60,8 @@ func (t target) subject() string {
 
 // compareRequest compares a request with that of the step's row.
 func (c *cursor) compareRequest(position int, want target, request proto.Message) {
-	m, changed := c.journal.Summary(position), &c.changed
+	m := c.journal.Summary(position)
+	changed := &c.changed
 	guarded := m.Any(journal.IsCopied) && c.t.state.GetGuardsId() && c.readID && changed.renamed == ""
 	if m.LoopRequest == 0 && !guarded {
 		return
@@ -100,7 +101,7 @@ func (c *cursor) replacesID(position int, want target, request []byte) bool {
 		return false
 	}
 	s := c.row(position)
-	return inKey && s.GetKey() != want.key || inRequest && !bytes.Equal(s.GetRequest().GetValue(), request)
+	return (inKey && s.GetKey() != want.key) || (inRequest && !bytes.Equal(s.GetRequest().GetValue(), request))
 }
 
 func (c *cursor) findID(want target, request []byte) (inKey, inRequest bool) {

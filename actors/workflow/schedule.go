@@ -51,7 +51,8 @@ func schedule(name string, in proto.Message, skipOverlap bool, options []actors.
 // tick runs at the actor of a schedule. A schedule without overlap asks its last run each time. Waiting for a
 // notification would stop the schedule for good if that run were deleted.
 func (h handlers) tick(tx journal.Tx, m *runpb.Launch) (*emptypb.Empty, error) {
-	due, last := tx.Due().Format("2006-01-02T15:04:05.999Z07:00"), tx.State.GetLastScheduled()
+	due := tx.Due().Format("2006-01-02T15:04:05.999Z07:00")
+	last := tx.State.GetLastScheduled()
 	if !m.GetSkipOverlap() || last == "" {
 		h.startScheduled(tx, due, m.GetInput())
 		return nil, nil

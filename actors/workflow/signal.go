@@ -107,7 +107,8 @@ func accept[M proto.Message](d *definition, s Signal[M], input func(id string, s
 // newSignal returns the row of the signal that the turn handles.
 func newSignal(tx journal.Tx, name string, m proto.Message) (*runpb.Signal, error) {
 	message, err := pack(m)
-	if size, limit := len(message.GetValue()), limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
+	size := len(message.GetValue())
+	if limit := limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
 		err = actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the signal", size))
 	}
 	return &runpb.Signal{Name: name, Message: message, Time: stamp(tx.Now())}, err
@@ -137,7 +138,8 @@ func (h handlers) startWithSignal(tx journal.Tx, input func() (proto.Message, er
 }
 
 func (h handlers) signal(tx journal.Tx, signal *runpb.Signal) error {
-	switch s, closed := tx.State, whyClosed(tx); {
+	s := tx.State
+	switch closed := whyClosed(tx); {
 	case s.GetInfo() == nil:
 		return noRun(tx.Actor())
 	case s.GetNext() != nil:
@@ -168,7 +170,7 @@ func whyClosed(tx journal.Tx) string {
 
 // checkQueue rejects a signal if too many wait.
 func checkQueue(tx journal.Tx, queued uint32) error {
-	if queued < SignalsMax || tx.From().Kind != "" && queued < sentSignalsMax {
+	if queued < SignalsMax || (tx.From().Kind != "" && queued < sentSignalsMax) {
 		return nil
 	}
 	return actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up",

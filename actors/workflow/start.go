@@ -52,7 +52,8 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 }
 
 func checkInput(tx journal.Tx, input *anypb.Any) error {
-	if size, limit := len(input.GetValue()), limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
+	size := len(input.GetValue())
+	if limit := limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
 		return actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the input", size))
 	}
 	return nil
@@ -67,7 +68,9 @@ func inputDigest(input *anypb.Any) []byte {
 func (t *turn) begin(input *anypb.Any, nonce []byte) {
 	s, tx := t.state, t.tx
 	s.Info = &runpb.Info{Id: tx.Actor().Key, Version: t.def.version, Round: 1, StartTime: t.now}
-	s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, inputDigest(input), nonce, t.now
+	s.Input = input
+	s.InputDigest = inputDigest(input)
+	s.Nonce, s.RoundTime = nonce, t.now
 	maintained := actors.ForLibrary(tx).Allows(feature.RunRecords)
 	s.NoItems, s.IdUnread, s.RelatedKnown = maintained, maintained, maintained // an older program would not maintain them
 	s.Trace = traceOfStart(tx)
@@ -115,7 +118,8 @@ func (h handlers) launch(tx journal.Tx, m *runpb.Launch) (*emptypb.Empty, error)
 	}
 	err := h.begin(tx, &anypb.Any{TypeUrl: h.inURL, Value: m.GetInput()}, watcher, func(t *turn) {
 		if watcher.GetStepId() != "" {
-			t.state.Info.Parent, t.state.ParentNonce = tx.From().String(), m.GetParentNonce()
+			t.state.Info.Parent = tx.From().String()
+			t.state.ParentNonce = m.GetParentNonce()
 			t.state.ParentSeed = m.GetParentSeed()
 		}
 	})

@@ -33,7 +33,8 @@ func TestStartingTwiceIsOnce(t *testing.T) {
 }
 
 func TestQueriesOfAnUnknownRun(t *testing.T) {
-	f, ctx := newFixture(t, tasks("a")), t.Context()
+	f := newFixture(t, tasks("a"))
+	ctx := t.Context()
 	_, status := flow.Status(ctx, f, "top")
 	_, timeline := flow.Timeline(ctx, f, "top")
 	_, wait := flow.Wait(ctx, f, "top")

@@ -68,7 +68,8 @@ func Start[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id s
 
 // fill completes a new task, call or child.
 func (c *cursor) fill(s *runpb.Step, request proto.Message, resultType string, options []StepOption) {
-	s.Request, s.ResultType = c.encode(s.GetName(), "the request", request), resultType
+	s.Request = c.encode(s.GetName(), "the request", request)
+	s.ResultType = resultType
 	for _, o := range options {
 		o.apply(c, s)
 	}

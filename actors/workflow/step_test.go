@@ -195,7 +195,8 @@ func TestNowAndRandAreTheSameInEveryReplay(t *testing.T) {
 			seen[fmt.Sprint(r.ID(), at, r.Now().Sub(actorstest.Start), " ", r.Rand().Uint64())] = true
 		}
 		look("start")
-		early, late := task(r, "early"), task(r, "late")
+		early := task(r, "early")
+		late := task(r, "late")
 		look("started")
 		late.Get()
 		look("late")
@@ -251,7 +252,8 @@ func TestRecoverCannotGetPastAWait(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (out Text, err error) {
 		defer func() {
 			if recover() != nil {
-				out, err = nil, errors.New("recovered")
+				out = nil
+				err = errors.New("recovered")
 			}
 		}()
 		swallow(func() { task(r, "a").Get() })

@@ -29,7 +29,8 @@ func (st *steps) stoppedStatus() string {
 // stay open until they answer, unless an operator abandons them. With await, so does a task or map, for up to
 // stopGrace. If the turn has no room, the step is left as it is.
 func (st *steps) cancel(position int, status string, await bool) {
-	m, state := st.journal.Summary(position), st.tx.State
+	m := st.journal.Summary(position)
+	state := st.tx.State
 	switch {
 	case m.Any(journal.IsCall) && status != journal.Skipped:
 		return
@@ -49,7 +50,8 @@ func (st *steps) cancel(position int, status string, await bool) {
 		return
 	case journal.Child:
 		if !st.childKnows(m) && !st.abandons(s.GetKind(), s.GetKey(), st.methods.cancelChild().Name()) {
-			s.CancelSent, s.OverdueSent = true, state.GetOverdue()
+			s.CancelSent = true
+			s.OverdueSent = state.GetOverdue()
 			st.changed(position)
 			request := &runpb.CancelChild{Overdue: state.GetOverdue()}
 			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), request, actors.CorrelationID(s.GetId()))
@@ -83,7 +85,8 @@ func (st *steps) stopTask(position int, await bool) (ended bool) {
 // awaitStop keeps a task or map open until it has stopped, or stopGrace is over.
 func (st *steps) awaitStop(position int) {
 	s := st.row(position)
-	s.CancelSent, s.DueTime = true, stamp(st.tx.Now().Add(stopGrace))
+	s.DueTime = stamp(st.tx.Now().Add(stopGrace))
+	s.CancelSent = true
 	st.changed(position)
 }
 
@@ -98,7 +101,7 @@ func (st *steps) abandons(kind, key, method string) bool {
 func (st *steps) interrupt() (ended bool) {
 	ended = true
 	for position := range st.journal.FunctionSteps() {
-		if m := st.journal.Summary(position); !m.Any(journal.IsOpen) || m.Any(journal.IsRace) && !st.tx.State.GetFunctionEnded() {
+		if m := st.journal.Summary(position); !m.Any(journal.IsOpen) || (m.Any(journal.IsRace) && !st.tx.State.GetFunctionEnded()) {
 			continue
 		}
 		st.cancel(position, journal.Interrupted, st.awaitsTasks())

@@ -72,7 +72,8 @@ func TestCompensationWaitsForTheAttemptThatItReverts(t *testing.T) {
 
 func TestLosersAreCompensated(t *testing.T) {
 	hedge := func(r *workflow.Run) (x, y *workflow.Future[Text]) {
-		x, y = task(r, "x", undoTask("x")), task(r, "y", undoTask("y"))
+		x = task(r, "x", undoTask("x"))
+		y = task(r, "y", undoTask("y"))
 		workflow.First(r, "race", x, y)
 		return x, y
 	}

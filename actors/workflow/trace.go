@@ -29,7 +29,8 @@ func traceOf(state *runpb.Run) *messages.TraceContext {
 	if len(state.GetTrace()) == 0 {
 		return nil
 	}
-	parent, round := &messages.TraceContext{}, state.GetInfo().GetRound()
+	parent := &messages.TraceContext{}
+	round := state.GetInfo().GetRound()
 	if proto.Unmarshal(state.GetTrace(), parent) != nil || uint64(parent.GetHops())+round > library.HopsMax {
 		return nil
 	}

@@ -33,8 +33,10 @@ type turn struct {
 // reverted, and the turn only stores the input and parks the run. So no step of code that doesn't fit
 // takes effect, and no input is lost. store must be repeatable, and the handler must have no effects yet.
 func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
-	engine, c := actors.ForLibrary(tx), load(tx)
-	t, stored := newTurn(d, tx, c), c.journal
+	engine := actors.ForLibrary(tx)
+	c := load(tx)
+	t := newTurn(d, tx, c)
+	stored := c.journal
 	t.catchUp()
 	c.take(tx)
 	var parked *runpb.Parked
@@ -52,7 +54,8 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if parked == nil {
 		return
 	}
-	tried, attributes := c.journal.Len(), t.state.GetInfo().GetAttributes()
+	tried := c.journal.Len()
+	attributes := t.state.GetInfo().GetAttributes()
 	c.dropFunction()
 	engine.Revert(tx.State)
 	c.journal = stored
@@ -72,7 +75,8 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 // takeInput is takeTurn for a step's end or a signal. A parked run with a long journal only stores such an input, and
 // tries its code when its timer is due. Otherwise each of many open steps would cost a whole replay.
 func takeInput(d *definition, tx journal.Tx, store func(t *turn)) {
-	c, parked := load(tx), tx.State.GetInfo().GetParked()
+	c := load(tx)
+	parked := tx.State.GetInfo().GetParked()
 	if parked == nil || !c.journal.Long() || !tx.Now().Before(parked.GetRetryTime().AsTime()) || pastDeadline(tx, 0) {
 		takeTurn(d, tx, store)
 		return
@@ -283,7 +287,8 @@ func (t *turn) nextRound(input *anypb.Any) {
 func (t *turn) end(status string) {
 	info := t.state.GetInfo()
 	info.Status, info.Ended, info.EndTime, info.Waiting, info.Parked = status, true, t.now, nil, nil
-	info.Steps, info.SignalsUnreceived = uint32(t.journal.Len()), t.state.GetSignalsQueued()
+	info.Steps = uint32(t.journal.Len())
+	info.SignalsUnreceived = t.state.GetSignalsQueued()
 	if n := info.GetSignalsUnreceived(); n > 0 {
 		actors.ForLibrary(t.tx).Warn("a run ended with signals that no step has received", "signals", n, "status", status)
 	}

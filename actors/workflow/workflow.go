@@ -121,7 +121,8 @@ func (w Workflow[In, Out]) Timeline(ctx context.Context, client actors.Client, i
 			all = nil
 			continue
 		default:
-			all.Steps, all.NextOffset = append(all.Steps, page.GetSteps()...), page.GetNextOffset()
+			all.Steps = append(all.Steps, page.GetSteps()...)
+			all.NextOffset = page.GetNextOffset()
 		}
 		if all.GetNextOffset() == 0 {
 			return all, nil

@@ -64,7 +64,8 @@ func TestRunWithEveryKindOfStep(t *testing.T) {
 	if want := []string{"hotel", "note", "no note", "no hotel"}; !slices.Equal(done, want) {
 		t.Errorf("done %q, want %q", done, want)
 	}
-	if got, want := w.Now().Sub(actorstest.Start), 30*24*time.Hour+3*time.Hour; got != want {
+	want := 30*24*time.Hour + 3*time.Hour
+	if got := w.Now().Sub(actorstest.Start); got != want {
 		t.Errorf("the run took %v, want %v", got, want)
 	}
 

@@ -296,7 +296,7 @@ func (g *Grant) check(of string, anyClaim bool) error {
 func (c *OIDCConfig) check() error {
 	u, err := url.Parse(c.Issuer)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
+	case err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http"):
 		return fmt.Errorf("oidc: the issuer %.200q is not a URL such as https://login.example", c.Issuer)
 	case u.Scheme == "http" && !isLoopback(u.Hostname()):
 		return fmt.Errorf("oidc: the issuer %s must use https, or anyone in between could replace its keys", c.Issuer)

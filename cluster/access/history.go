@@ -60,12 +60,13 @@ func (h *history) clone() *history {
 // record returns the history after an edit that changed the settings before into a file. A
 // token stays revoked forever. With lift, the edit may end the revocation of a certificate or user.
 func (h *history) record(before settings, f *File, lift bool) *history {
-	next, after := h.clone(), settingsOf(f)
+	next := h.clone()
+	after := settingsOf(f)
 	for _, side := range []settings{before, after} {
 		for path := range side {
 			old, value := h.Settings[path], after[path]
 			lifts := isRevocation(path) && value == ""
-			if before[path] == value || old.Value == value || lifts && (!lift || strings.HasPrefix(path, tokensList)) {
+			if before[path] == value || old.Value == value || (lifts && (!lift || strings.HasPrefix(path, tokensList))) {
 				continue
 			}
 			next.Settings[path] = setting{Edit: max(old.Edit+1, f.Revision), Value: value}
@@ -100,13 +101,14 @@ func (h *history) merge(other *history) *history {
 // copy, or a new beginning. Known edits and revocations still count. Entries that the file
 // lacks are forgotten rather than removed, so other nodes that have them keep them.
 func (h *history) restart(f *File) *history {
-	next, inFile := newHistory(f), settingsOf(f)
+	next := newHistory(f)
+	inFile := settingsOf(f)
 	for path, s := range h.Settings {
 		entry := path
 		if i := strings.LastIndex(path, "/"); i >= 0 && s.Value != present {
 			entry = path[:i]
 		}
-		if isRevocation(path) || s.Edit > 0 && (s.Value == "" || inFile[entry] != "") {
+		if isRevocation(path) || (s.Edit > 0 && (s.Value == "" || inFile[entry] != "")) {
 			next.Settings[path] = s
 		}
 	}

@@ -44,7 +44,7 @@ func checkPattern(pattern string, anyClaim bool) error {
 			return errors.New(
 				`* must be the whole last segment, as in "{sub}/*"; otherwise the keys of one user could begin like those of another`,
 			)
-		case strings.ContainsAny(text, "{}") || found && claim == "":
+		case strings.ContainsAny(text, "{}") || (found && claim == ""):
 			return errors.New(`each segment between slashes has at most one claim in braces, as in "{org}/{sub}"`)
 		case found && !anyClaim && claim != subjectClaim:
 			return errors.New("tokens and certificates have only the claim {sub}, which is their name")

@@ -191,7 +191,8 @@ func TestOldCopyOfTheFile(t *testing.T) {
 		}
 		// Only a lower revision shows that the file is old rather than edited.
 		settle(t, all, map[string]bool{"leaked": false, "web": true, "a": revision == "1"})
-		if got, want := strings.Contains(all[0].text(), "alice"), revision != "100"; got != want {
+		want := revision != "100"
+		if got := strings.Contains(all[0].text(), "alice"); got != want {
 			t.Errorf("revision %s: the certificate is revoked: %t, want %t", revision, got, want)
 		}
 	}
@@ -236,7 +237,8 @@ func TestFilesWithoutHistory(t *testing.T) {
 func TestNoEditIsLost(t *testing.T) {
 	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		all, valid := members(t, 3, startFile), map[string]bool{"web": true}
+		all := members(t, 3, startFile)
+		valid := map[string]bool{"web": true}
 		for step := range 30 {
 			m := all[random.IntN(len(all))]
 			switch names := slices.Sorted(maps.Keys(valid)); random.IntN(5) {
@@ -264,7 +266,8 @@ func TestConcurrentCommands(t *testing.T) {
 		t.Skip("directories have no locks")
 	}
 	all := members(t, 2, startFile)
-	valid, errs := map[string]bool{}, make([]error, 8)
+	valid := map[string]bool{}
+	errs := make([]error, 8)
 	var commands sync.WaitGroup
 	for i := range errs {
 		name := fmt.Sprint("t", i)

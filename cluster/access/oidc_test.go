@@ -107,7 +107,8 @@ func (p *provider) sign(key *ecdsa.PrivateKey, claims map[string]any) string {
 }
 
 func TestOIDC(t *testing.T) {
-	issuer, other := newProvider(t), newProvider(t)
+	issuer := newProvider(t)
+	other := newProvider(t)
 	p := newPolicy(t, `
 oidc:
   - issuer: `+issuer.url+`
@@ -133,7 +134,8 @@ oidc:
 		t.Errorf("expired: %v", err)
 	}
 	unsigned := strings.Split(issuer.sign(issuer.key, nil), ".")
-	unsigned[0], unsigned[2] = base64Text([]byte(`{"alg":"none"}`)), ""
+	unsigned[0] = base64Text([]byte(`{"alg":"none"}`))
+	unsigned[2] = ""
 	for about, token := range map[string]string{
 		"another issuer":    other.sign(other.key, nil),
 		"another key":       issuer.sign(other.key, nil),
@@ -182,7 +184,7 @@ func TestOIDCClaims(t *testing.T) {
 			t.Fatal(err)
 		}
 		i, err := p.token(issuer.sign(issuer.key, claims))
-		if err != nil || i.Has(access.Admin) != admin || strings.Contains(text, "false") && i.Name != "42" {
+		if err != nil || i.Has(access.Admin) != admin || (strings.Contains(text, "false") && i.Name != "42") {
 			t.Errorf("%s: %+v, %v; want admin: %t", text, i, err, admin)
 		}
 	}
@@ -209,7 +211,9 @@ func (p *provider) trusting(caFile string) (*policy, func(time.Duration)) {
 }
 
 func TestOIDCKeysChange(t *testing.T) {
-	issuer, second, third := newProvider(t), newProvider(t).key, newProvider(t).key
+	issuer := newProvider(t)
+	second := newProvider(t).key
+	third := newProvider(t).key
 	p, pass := issuer.trusting("")
 	token := issuer.sign(issuer.key, nil)
 	i, err := p.token(token)
@@ -263,7 +267,8 @@ func TestOIDCIssuerDown(t *testing.T) {
 
 // A reload does not wait for an issuer, although open connections need its keys.
 func TestReloadWhileIssuerHangs(t *testing.T) {
-	asked, release := make(chan struct{}, 1), make(chan struct{})
+	asked := make(chan struct{}, 1)
+	release := make(chan struct{})
 	issuer := startProvider(t, func(h http.Handler) *httptest.Server {
 		return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/keys" {
@@ -291,7 +296,8 @@ func TestReloadWhileIssuerHangs(t *testing.T) {
 
 func TestOIDCPrivateCA(t *testing.T) {
 	issuer := startProvider(t, httptest.NewTLSServer)
-	token, file := issuer.sign(issuer.key, nil), filepath.Join(t.TempDir(), "ca.crt")
+	token := issuer.sign(issuer.key, nil)
+	file := filepath.Join(t.TempDir(), "ca.crt")
 	p, _ := issuer.trusting("")
 	if _, err := p.token(token); err == nil || !strings.Contains(err.Error(), "--oidc-ca-file") {
 		t.Errorf("without the CA: %v", err)

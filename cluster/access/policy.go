@@ -136,12 +136,13 @@ func (p *Policy) Reload() (changed bool, err error) {
 	if p.store.unusable != nil && p.rules.Load() == nil {
 		return false, p.store.unusable
 	}
-	return p.apply() || broken && p.store.unusable == nil, p.store.unusable
+	return p.apply() || (broken && p.store.unusable == nil), p.store.unusable
 }
 
 // apply stores the current version and puts it in force. It reports whether its text is new.
 func (p *Policy) apply() (changed bool) {
-	s, before := &p.store, p.rules.Load()
+	s := &p.store
+	before := p.rules.Load()
 	s.write()
 	problem := cmp.Or(s.unusable, s.unwritten, s.unsaved)
 	if s.unusable != nil {
@@ -149,7 +150,7 @@ func (p *Policy) apply() (changed bool) {
 	}
 	// The texts of failed writes differ in the names of temporary files.
 	if old := p.problem.Swap(&problem); problem != nil &&
-		(old == nil || *old == nil || s.unusable != nil && (*old).Error() != problem.Error()) {
+		(old == nil || *old == nil || (s.unusable != nil && (*old).Error() != problem.Error())) {
 		p.cfg.Logger.Error("the access file needs attention", "error", problem)
 	}
 	if before != nil && before.version == s.current {

@@ -64,7 +64,8 @@ func (p *policy) token(secret string) (*access.Identity, error) {
 func hash(secret string) string { return access.HashOf(secret).String() }
 
 func TestTokens(t *testing.T) {
-	past, future := time.Now().Add(-time.Hour).Format(time.RFC3339), time.Now().Add(time.Hour).Format(time.RFC3339)
+	past := time.Now().Add(-time.Hour).Format(time.RFC3339)
+	future := time.Now().Add(time.Hour).Format(time.RFC3339)
 	p := newPolicy(t, `
 tokens:
   - {name: web, hash: "`+hash("web-secret")+`", role: caller, kinds: [counter], methods: [Add]}
@@ -101,7 +102,7 @@ tokens:
 		"old-secret": access.ErrExpired, "lost-secret": access.ErrRevoked,
 		"another-secret": access.ErrUnknownToken, "": access.ErrNoCredentials,
 	} {
-		if i, err := p.token(secret); !errors.Is(err, want) || secret != "" && strings.Contains(err.Error(), secret) {
+		if i, err := p.token(secret); !errors.Is(err, want) || (secret != "" && strings.Contains(err.Error(), secret)) {
 			t.Errorf("%s: got %+v, %v; want %v", secret, i, err, want)
 		}
 	}
@@ -118,7 +119,9 @@ certificates:
 	cert := func(name string, roles ...string) *x509.Certificate {
 		return &x509.Certificate{Subject: pkix.Name{CommonName: name, Organization: roles}, SerialNumber: big.NewInt(7), NotAfter: valid}
 	}
-	expired, stolen, named := cert("bob", "ringmaster:admin"), cert("bob", "ringmaster:admin"), cert("", "ringmaster:admin")
+	expired := cert("bob", "ringmaster:admin")
+	stolen := cert("bob", "ringmaster:admin")
+	named := cert("", "ringmaster:admin")
 	expired.NotAfter = time.Now().Add(-time.Minute)
 	stolen.SerialNumber = big.NewInt(0x0a1b)
 	named.DNSNames = []string{"grafana.example"}
@@ -143,7 +146,7 @@ certificates:
 			t.Errorf("%s: got %v, want %v", test.about, err, test.err)
 			continue
 		}
-		if err == nil && (!i.Has(test.has) || test.lacks != 0 && i.Permissions()&test.lacks != 0) {
+		if err == nil && (!i.Has(test.has) || (test.lacks != 0 && i.Permissions()&test.lacks != 0)) {
 			t.Errorf("%s: got %v", test.about, i.Permissions().Names())
 		}
 	}

@@ -136,7 +136,7 @@ func (p *provider) current(ctx context.Context, again bool) (*keySet, error) {
 func (p *provider) refresh() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if age := p.policy.now().Sub(p.tried); !p.tried.IsZero() && (age >= keysRefresh || p.failure != nil && age >= oidcRetry) {
+	if age := p.policy.now().Sub(p.tried); !p.tried.IsZero() && (age >= keysRefresh || (p.failure != nil && age >= oidcRetry)) {
 		p.start()
 	}
 }
@@ -152,7 +152,8 @@ func (p *provider) start() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		before := p.keys
-		p.tried, p.failure = p.policy.now(), err
+		p.tried = p.policy.now()
+		p.failure = err
 		switch {
 		case err == nil:
 			p.fetched = p.tried
@@ -225,7 +226,7 @@ func (p *provider) fetch() (*keySet, error) {
 }
 
 func fetchKeys(ctx context.Context, client *http.Client, address string) ([]byte, error) {
-	if u, err := url.Parse(address); err != nil || u.Scheme != "https" && !isLoopback(u.Hostname()) {
+	if u, err := url.Parse(address); err != nil || (u.Scheme != "https" && !isLoopback(u.Hostname())) {
 		return nil, fmt.Errorf("its jwks_uri %.200q is not an https URL", address)
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)

@@ -110,7 +110,9 @@ func putList[T any, P listEntry[T]](s settings, list string, entries []T) (paths
 			id += "*" // a duplicate
 		}
 		path := list + "/" + id
-		s[path], order, paths = present, append(order, id), append(paths, path)
+		s[path] = present
+		order = append(order, id)
+		paths = append(paths, path)
 		for name, field := range e.fields() {
 			if t, ok := field.(*time.Time); ok {
 				if t.IsZero() {
@@ -135,7 +137,8 @@ func listOf[T any, P listEntry[T]](s settings, list string) (entries []T, paths 
 	for path, value := range s {
 		rest, ok := strings.CutPrefix(path, list+"/")
 		if (list == certificatesList || list == usersList) && isRevocation(path) {
-			rest, value = strings.TrimSuffix(rest, revokedField), present // the revocation needs its entry
+			rest = strings.TrimSuffix(rest, revokedField)
+			value = present // the revocation needs its entry
 		}
 		if ok && value == present && !strings.Contains(rest, "/") {
 			paths = append(paths, list+"/"+rest)
@@ -163,7 +166,9 @@ func listOf[T any, P listEntry[T]](s settings, list string) (entries []T, paths 
 func (s settings) file() *File {
 	f := new(File)
 	f.Tokens, _ = listOf[Token](s, tokensList)
-	f.Tokens = slices.DeleteFunc(f.Tokens, func(t Token) bool { return t.Name == "" || t.Hash == Hash{} || t.check() != nil && !t.Revoked })
+	f.Tokens = slices.DeleteFunc(f.Tokens, func(t Token) bool {
+		return t.Name == "" || t.Hash == Hash{} || (t.check() != nil && !t.Revoked)
+	})
 	names := make(map[string]bool)
 	for _, revoked := range []bool{false, true} { // a valid token keeps its name
 		for i := range f.Tokens {

@@ -121,7 +121,7 @@ func (s *store) write() {
 				s.name, s.current.file.Revision, err)
 		}
 	}
-	if s.stateFile == "" || s.current.history == nil && s.saved == nil {
+	if s.stateFile == "" || (s.current.history == nil && s.saved == nil) {
 		return
 	}
 	text, err := json.Marshal(&storeState{string(s.seen), string(s.current.text), s.current.history})

@@ -37,7 +37,10 @@ func issue(t *testing.T, token string, at time.Time, change func(*tickets.Ticket
 
 func TestTicketIsWithinItsIssuersRights(t *testing.T) {
 	p := newPolicy(t, "")
-	ticket := issue(t, "backend", time.Now(), func(t *tickets.Ticket) { t.ReadState, t.Methods = true, append(t.Methods, "(delete)") })
+	ticket := issue(t, "backend", time.Now(), func(t *tickets.Ticket) {
+		t.ReadState = true
+		t.Methods = append(t.Methods, "(delete)")
+	})
 	for rights, want := range map[string]string{
 		"role: admin":                      "Say Get (delete) read",
 		"role: caller":                     "Say Get (delete)",
@@ -131,7 +134,8 @@ func TestTicketEndsWithItsIssuer(t *testing.T) {
 		t.Fatalf("the ticket outlives its issuer: %v", err)
 	}
 	const streams = 1000
-	ended, before := make(chan *access.Identity, streams), runtime.NumGoroutine()
+	ended := make(chan *access.Identity, streams)
+	before := runtime.NumGoroutine()
 	for range streams {
 		defer p.Follow(access.Credentials{Token: ticket}, i, func(now *access.Identity) { ended <- now })()
 	}

@@ -74,7 +74,8 @@ func TestUsersShareNoKey(t *testing.T) {
 	p := newPolicy(t, oidcRules(issuer, `grants: [{role: user, kinds: [chat], keys: ["{sub}", "{sub}/*"]}]`))
 	text := rapid.StringOfN(rapid.RuneFrom([]rune("a/*{}.%")), 1, 3, -1)
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := text.Draw(t, "a"), text.Draw(t, "b")
+		a := text.Draw(t, "a")
+		b := text.Draw(t, "b")
 		first, errA := p.token(issuer.sign(issuer.key, map[string]any{"sub": a}))
 		second, errB := p.token(issuer.sign(issuer.key, map[string]any{"sub": b}))
 		if err := errors.Join(errA, errB); err != nil {
@@ -165,8 +166,10 @@ func TestRevokedUsersStayRevoked(t *testing.T) {
 	issuer := newProvider(t)
 	all := members(t, 2, "revision: 1\n"+issuerToken("role: caller")+
 		oidcRules(issuer, `name: email, grants: [{role: user, kinds: [chat], keys: ["{sub}"]}]`))
-	byTicket, bySubject := issue(t, "backend", time.Now(), nil), issuer.sign(issuer.key, map[string]any{"sub": "alice"})
-	byName, other := issuer.sign(issuer.key, map[string]any{"email": "alice"}), issuer.sign(issuer.key, nil)
+	byTicket := issue(t, "backend", time.Now(), nil)
+	bySubject := issuer.sign(issuer.key, map[string]any{"sub": "alice"})
+	byName := issuer.sign(issuer.key, map[string]any{"email": "alice"})
+	other := issuer.sign(issuer.key, nil)
 	all[0].must(nil, access.RevokeUser(all[0].file, "alice"))
 	all[1].must(nil, access.RevokeUser(all[1].file, "a/b *"))
 	all[1].add("a", "a")

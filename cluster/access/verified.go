@@ -37,7 +37,8 @@ func (v *verifiedTokens) put(hash [sha256.Size]byte, keys *keySet, i *Identity, 
 	defer v.mu.Unlock()
 	if v.tokens == nil || v.keys != keys || v.bytes >= verifiedBytesMax {
 		v.bytes = 0
-		v.keys, v.tokens = keys, make(map[[sha256.Size]byte]*Identity)
+		v.keys = keys
+		v.tokens = make(map[[sha256.Size]byte]*Identity)
 	}
 	v.tokens[hash] = i
 	v.bytes += identityBytes + tokenBytes

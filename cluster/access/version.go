@@ -54,12 +54,12 @@ func (v *version) merge(other *version) (*version, error) {
 func resolve(h *history, a, b *version) (*version, error) {
 	want := h.values().file()
 	tie := a.file.Revision == b.file.Revision
-	if b.file.Revision > a.file.Revision || tie && !sameRules(a.file, want) {
+	if b.file.Revision > a.file.Revision || (tie && !sameRules(a.file, want)) {
 		a, b = b, a
 	}
 	next := &version{text: a.text, file: a.file}
 	// Programs without histories take only a file with a higher revision.
-	if !sameRules(a.file, want) || tie && !sameRules(b.file, want) {
+	if !sameRules(a.file, want) || (tie && !sameRules(b.file, want)) {
 		var err error
 		next.text, err = edited(a.text, func(e *editor) error { return e.replace(want) })
 		if err != nil {

@@ -111,7 +111,8 @@ func (n *node) awaitMetric(line string) {
 
 func TestStreamSendsResultsAsTheyFinish(t *testing.T) {
 	n := start(t)
-	held, s := n.holdSlow(), n.callStream()
+	held := n.holdSlow()
+	s := n.callStream()
 	s.send(batchAdd(1, "slow"), batchAdd(2, "a"), batchAdd(3, ""))
 	s.expect(2, "")
 	s.expect(3, "invalid")
@@ -127,7 +128,9 @@ func TestStreamSendsResultsAsTheyFinish(t *testing.T) {
 func TestStreamFinishesItsCallsAtShutdown(t *testing.T) {
 	// A stream has room for one call.
 	n := start(t, func(c *api.Config) { c.Limits.BatchBytes = 4 * 2048 })
-	held, busy, idle := n.holdSlow(), n.callStream(), n.callStream()
+	held := n.holdSlow()
+	busy := n.callStream()
+	idle := n.callStream()
 	busy.send(batchAdd(1, "slow"), batchAdd(2, "waiting"))
 	finish := <-held
 	n.awaitMetric("ringmaster_call_streams 2")
@@ -144,7 +147,8 @@ func TestStreamFinishesItsCallsAtShutdown(t *testing.T) {
 
 func TestBrokenStreamPromisesNothing(t *testing.T) {
 	n := start(t)
-	held, s := n.holdSlow(), n.callStream()
+	held := n.holdSlow()
+	s := n.callStream()
 	s.send(batchAdd(1, "slow"))
 	defer (<-held)()
 	n.server.Close()
@@ -162,7 +166,8 @@ func TestStreamsWaitForRoom(t *testing.T) {
 	for range 4 {
 		s := n.callStream()
 		s.send(batchAdd(1, "slow"), batchAdd(2, "slow"), batchAdd(3, "a"))
-		streams, finish = append(streams, s), append(finish, <-held, <-held)
+		streams = append(streams, s)
+		finish = append(finish, <-held, <-held)
 	}
 	last := n.callStream()
 	last.send(batchAdd(9, "a"))
@@ -204,7 +209,8 @@ func TestVanishedClientFreesItsRoom(t *testing.T) {
 
 func TestStreamEndsIfNobodyReads(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Limits.WriteTimeout, c.Limits.BatchBytes = 50*time.Millisecond, 8<<20 })
-	reply, started := &messages.Reply{Code: messages.Code_CODE_OK, Payload: make([]byte, 512<<10)}, make(chan struct{}, 1000)
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: make([]byte, 512<<10)}
+	started := make(chan struct{}, 1000)
 	n.engine.setHold(func(_ *messages.Call, done func(*messages.Reply)) bool {
 		started <- struct{}{}
 		done(reply)
@@ -270,7 +276,8 @@ func TestStreamFollowsPermissions(t *testing.T) {
 	g := startGuarded(t)
 	token := `tokens: [{name: a, hash: "` + access.HashOf("a").String() + `", role: caller, kinds: [KIND]}]`
 	g.reload(t, strings.Replace(token, "KIND", "counter", 1))
-	held, s := g.holdSlow(), g.callStream("Authorization", "Bearer a")
+	held := g.holdSlow()
+	s := g.callStream("Authorization", "Bearer a")
 	s.send(batchAdd(1, "slow"), &batchpb.Call{Id: 2, Kind: "register", Key: "a", Method: "Read"})
 	s.expect(2, "forbidden")
 	g.reload(t, strings.Replace(token, "KIND", "register", 1))
@@ -304,8 +311,10 @@ func TestStreamAnswersForAStuckEngine(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	n := start(t)
-	held, s := n.holdSlow(), n.callStream()
-	command, query := batchAdd(1, "slow"), &batchpb.Call{Id: 2, Kind: "counter", Key: "slow", Method: "Get", TimeoutMs: 1}
+	held := n.holdSlow()
+	s := n.callStream()
+	command := batchAdd(1, "slow")
+	query := &batchpb.Call{Id: 2, Kind: "counter", Key: "slow", Method: "Get", TimeoutMs: 1}
 	command.TimeoutMs = 1
 	s.send(command, query)
 	codes := map[uint64]string{}

@@ -61,7 +61,8 @@ func TestBatchNamesTheNumberOfPartitions(t *testing.T) {
 
 // Each call gets the status and the body that it gets alone.
 func TestBatchAnswersLikeSingleCalls(t *testing.T) {
-	alone, together := start(t), start(t)
+	alone := start(t)
+	together := start(t)
 	tests := []struct{ kind, key, method, request, idempotencyKey string }{
 		{"counter", "a", "Add", `{"delta":1}`, "k"},
 		{"counter", "a", "Add", `{"delta":1}`, `"k"`},
@@ -92,7 +93,8 @@ func TestBatchAnswersLikeSingleCalls(t *testing.T) {
 		if c.idempotencyKey != "" {
 			headers = []string{"Idempotency-Key", c.idempotencyKey}
 		}
-		want, got := alone.do(http.MethodPost, "/v1/actors/"+c.kind+"/"+c.key+"/"+c.method, c.request, headers...), view.Results[i]
+		want := alone.do(http.MethodPost, "/v1/actors/"+c.kind+"/"+c.key+"/"+c.method, c.request, headers...)
+		got := view.Results[i]
 		body, wantBody := string(got.Reply), want.body
 		if got.Error != nil {
 			p := alone.problem(want)
@@ -134,7 +136,8 @@ func TestBatchOptions(t *testing.T) {
 		`{"kind":"newer","key":"a","method":"Add"}`,
 		`null`,
 	}, "Request-Timeout", "9s")
-	if got, want := statuses(view), []int{200, 200, 200, 400, 400, 400, 404, 404}; !slices.Equal(got, want) {
+	want := []int{200, 200, 200, 400, 400, 400, 404, 404}
+	if got := statuses(view); !slices.Equal(got, want) {
 		t.Fatalf("got %v, want %v", got, want)
 	}
 	asked := n.engine.asked
@@ -231,7 +234,8 @@ func TestBatchDropsRepliesWithoutRoom(t *testing.T) {
 	// More rounds than fit into the node's limit: each returns its room.
 	for range 6 {
 		view := n.batch([]string{read, read, read, write, strings.Replace(write, `"a"`, `"rejects"`, 1)})
-		if got, want := statuses(view), []int{200, 200, 429, 504, 422}; !slices.Equal(got, want) {
+		want := []int{200, 200, 429, 504, 422}
+		if got := statuses(view); !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 		if r := view.Results; !r[3].Error.Committed || r[4].Error.Rejection.Code != "no" || len(r[4].Error.Rejection.Message) > 256 {
@@ -248,7 +252,8 @@ func TestBatchChecksEachCall(t *testing.T) {
 		`{"kind":"counter","key":"a","delete":true}`, `{"kind":"register","key":"a","method":"Add"}`,
 		`{"kind":"nothing","key":"a","method":"Add"}`,
 	}
-	if got, want := statuses(g.batch(calls, "Authorization", "Bearer web")), []int{200, 200, 403, 403, 403, 403}; !slices.Equal(got, want) {
+	want := []int{200, 200, 403, 403, 403, 403}
+	if got := statuses(g.batch(calls, "Authorization", "Bearer web")); !slices.Equal(got, want) {
 		t.Errorf("a token for counter.Add: got %v, want %v", got, want)
 	}
 	if caller := g.engine.asked[0].GetCaller(); caller != "web" {

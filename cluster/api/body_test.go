@@ -212,9 +212,11 @@ func TestUnreadWatchEnds(t *testing.T) {
 		n.engine.feeds.emit("counter", "a", "chat.Said", nil)
 		n.engine.feeds.emit("counter", "a", "chat.Said", large)
 		// Compressing that much takes seconds under the race detector.
-		client, options := n.client, []connect.ClientOption{connect.WithAcceptCompression("gzip", nil, nil)}
+		client := n.client
+		options := []connect.ClientOption{connect.WithAcceptCompression("gzip", nil, nil)}
 		if protocol == "grpc" {
-			client, options = n.h2c(), append(options, connect.WithGRPC())
+			client = n.h2c()
+			options = append(options, connect.WithGRPC())
 		}
 		c := connect.NewClient[messages.WatchRequest, messages.WatchResponse](client,
 			"http://"+n.addr+"/ringmaster.ActorService/Watch", options...)

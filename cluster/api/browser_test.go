@@ -20,7 +20,8 @@ import (
 
 func TestEventSourceReconnectsAfterTemporaryProblems(t *testing.T) {
 	const path = "/v1/actors/counter/a/watch"
-	full, down := start(t, func(c *api.Config) { c.Limits.Watches = 1 }), start(t)
+	full := start(t, func(c *api.Config) { c.Limits.Watches = 1 })
+	down := start(t)
 	full.watch(path)
 	down.alwaysReply(&messages.Reply{Code: actors.CodeUnavailable, Message: "no\nmajority"})
 	for code, n := range map[string]*node{"overloaded": full, "unavailable": down} {

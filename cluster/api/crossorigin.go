@@ -88,7 +88,7 @@ func ParseOrigin(text string) (string, error) {
 		return invalid("any web page could call and delete actors; name each origin, such as https://app.example")
 	case err != nil || !strings.Contains(text, "://") || u.Host == "":
 		return invalid("write scheme and host, such as https://app.example")
-	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil:
+	case (u.Path != "" && u.Path != "/") || u.RawQuery != "" || u.Fragment != "" || u.User != nil:
 		return invalid("it has only a scheme, a host and a port; write %s://%s", u.Scheme, u.Host)
 	case strings.ContainsFunc(u.Host, func(r rune) bool { return r > '~' }):
 		return invalid("write the host as browsers send it, beginning with xn--")

@@ -126,7 +126,7 @@ func TestDNSRebindingIsRefused(t *testing.T) {
 	n := start(t)
 	for host, status := range map[string]int{"evil.example:7420": 403, "localhost:7420": 200, "127.0.0.1": 200, "n1:7420": 200} {
 		got := n.ask(http.MethodGet, "/v1/actors/counter", "", host, "Accept-Language", "en")
-		if got.status != status || status == 403 && !strings.Contains(got.body, "--allow-origin http://"+host) {
+		if got.status != status || (status == 403 && !strings.Contains(got.body, "--allow-origin http://"+host)) {
 			t.Errorf("%s: got %d %s", host, got.status, got.body)
 		}
 	}

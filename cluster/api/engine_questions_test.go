@@ -81,7 +81,8 @@ func (e *engine) list(partition uint64, ask *messages.ListActors) *messages.Acto
 	slices.SortFunc(all.Actors, func(a, b *messages.ListedActor) int { return cmp.Compare(a.GetKey(), b.GetKey()) })
 	if len(all.Actors) > budget {
 		all.Actors = all.Actors[:budget]
-		all.More, all.NextAfter = true, all.Actors[budget-1].GetKey()
+		all.More = true
+		all.NextAfter = all.Actors[budget-1].GetKey()
 	}
 	if ask.GetCount() {
 		all.Count, all.Actors = uint64(len(all.Actors)), nil

@@ -109,7 +109,8 @@ func (e *engine) Submit(c *messages.Call, done func(*messages.Reply)) {
 	e.asked = append(e.asked, c)
 	e.mu.Unlock()
 	finish := func(r *messages.Reply) {
-		r.Id, r.MasterNode = c.GetId(), "01NODE"
+		r.Id = c.GetId()
+		r.MasterNode = "01NODE"
 		r.Partition = c.GetPartition()
 		if c.GetQuestion() == nil {
 			r.Partition = ring.Partition(c.GetKind(), c.GetKey(), 8)

@@ -73,7 +73,8 @@ func withToken(ctx context.Context, token string) context.Context {
 
 // checkRetries checks the retry policy of a client of a node with the shop.
 func checkRetries(t *testing.T, g *guardedNode, c *retryingClient) {
-	ctx, add := withToken(t.Context(), "admin"), &messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 1}}
+	ctx := withToken(t.Context(), "admin")
+	add := &messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 1}}
 	defer g.engine.setHold(nil)
 	for _, test := range []struct {
 		name, path string

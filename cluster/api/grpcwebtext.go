@@ -22,12 +22,13 @@ const (
 func binaryGRPCWeb(r *http.Request) *http.Request {
 	codec, ok := strings.CutPrefix(strings.ToLower(r.Header.Get("Content-Type")), grpcWebText)
 	codec, _, _ = strings.Cut(codec, ";")
-	if !ok || r.Method != http.MethodPost || codec != "" && codec[0] != '+' {
+	if !ok || r.Method != http.MethodPost || (codec != "" && codec[0] != '+') {
 		return nil
 	}
 	binary := r.Clone(r.Context())
 	binary.Header.Set("Content-Type", grpcWebBinary+codec)
-	binary.ContentLength, binary.Body = -1, &base64Body{Closer: r.Body, text: bufio.NewReader(r.Body)}
+	binary.ContentLength = -1
+	binary.Body = &base64Body{Closer: r.Body, text: bufio.NewReader(r.Body)}
 	return binary
 }
 

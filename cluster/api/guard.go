@@ -96,7 +96,7 @@ func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on
 	e := g.endpoints[r.URL.Path]
 	rpc := e.RPC || e.Batch
 	if !i.EndUser() {
-		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
+		return i.Allows(rule.Needs, on.Kind, on.Method) || (rpc && on.Kind == "" && i.Has(rule.Needs))
 	}
 	switch rule.Route {
 	case "GET /v1/access", "GET " + wire.LinkPath, access.RouteForward:

@@ -11,7 +11,8 @@ import (
 func TestLinksShareTheBudgetOfWatches(t *testing.T) {
 	const size = 256 << 10
 	n := start(t, func(c *api.Config) { c.Limits.WatchBytes = size })
-	limits, answers := make(chan uint32, 1), make(chan func(), 1)
+	limits := make(chan uint32, 1)
+	answers := make(chan func(), 1)
 	n.engine.setHold(func(c *messages.Call, done func(*messages.Reply)) bool {
 		if c.GetQuestion() == nil {
 			return false
@@ -30,7 +31,8 @@ func TestLinksShareTheBudgetOfWatches(t *testing.T) {
 		}
 		return <-answers
 	}
-	first, second := n.link(), n.link()
+	first := n.link()
+	second := n.link()
 	answer := read(first, size)
 	read(second, sched.SmallReadBytes)()
 	answer()

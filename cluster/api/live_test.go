@@ -84,7 +84,8 @@ func TestLiveQueryOverServerSentEvents(t *testing.T) {
 				t.Cleanup(other.Close)
 				url = other.URL + livePath
 			}
-			stream, until := live(t, client, url), live(t, client, url+"?until=value%3D1")
+			stream := live(t, client, url)
+			until := live(t, client, url+"?until=value%3D1")
 			known := stream.expect("", `{"value":"0"}`).id
 			if got := stream.next(); got.comment != "alive" {
 				t.Errorf("got %+v, want a keepalive", got)

@@ -80,7 +80,7 @@ type reservedBody struct {
 // nil otherwise. Requests to other HTTP/2 servers never wait: they share a window, which they would fill.
 func reserveBody(r *http.Request, uploads *dispatch.Uploads, limits *Limits, e httpio.Endpoint) *reservedBody {
 	body, ok := r.Body.(*timedBody)
-	if !ok || e.Streams || r.ContentLength >= 0 && r.ContentLength <= dispatch.SmallBody {
+	if !ok || e.Streams || (r.ContentLength >= 0 && r.ContentLength <= dispatch.SmallBody) {
 		return nil
 	}
 	if _, own := body.ReadCloser.(arriving); r.ProtoMajor != 1 && !own {

@@ -36,7 +36,8 @@ func TestLargeBodiesWaitForMemory(t *testing.T) {
 		{name: "another HTTP/2 server", length: size, foreign: true, read: size},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			uploads, limits := dispatch.NewUploads(limit), &Limits{BodyBytes: limit}
+			uploads := dispatch.NewUploads(limit)
+			limits := &Limits{BodyBytes: limit}
 			// The request has ended, so a wait for memory fails.
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()

@@ -158,7 +158,7 @@ func callAmongRefusals(t *testing.T, c *grpc.ClientConn, size int) {
 		} {
 			var trailer metadata.MD
 			err := c.Invoke(withToken(t.Context(), test.token), test.path, write, &messages.InvokeResponse{}, grpc.Trailer(&trailer))
-			if s := status.Convert(err); s.Code() != test.want || err != nil && (s.Message() == "" || len(trailer["actor-code"]) != 1) {
+			if s := status.Convert(err); s.Code() != test.want || (err != nil && (s.Message() == "" || len(trailer["actor-code"]) != 1)) {
 				t.Errorf("%d bytes to %s as %s: got %v with %v, want %v", size, test.path, test.token, err, trailer, test.want)
 				return
 			}

@@ -221,7 +221,8 @@ func TestBurstOfRepliesToStalledLinksIsLimited(t *testing.T) {
 	// Each link gets 24 MiB, and all together may have 32.
 	const links, calls, replyBytes = 6, 8, 3 << 20
 	n := start(t, func(c *api.Config) { c.Limits.CallBytes = 2 << 20 })
-	held, payload := make(chan func(), links*calls), make([]byte, replyBytes)
+	held := make(chan func(), links*calls)
+	payload := make([]byte, replyBytes)
 	n.engine.setHold(func(c *messages.Call, done func(*messages.Reply)) bool {
 		held <- func() { done(&messages.Reply{Id: c.GetId(), Code: messages.Code_CODE_OK, Payload: payload}) }
 		return true
@@ -264,7 +265,8 @@ func TestStalledFramesMakeRoomForOthers(t *testing.T) {
 	}
 	n.awaitValue(linksMetric, kept)
 	n.replyWith(0)
-	healthy, call := n.link(), addCall(1, 1)
+	healthy := n.link()
+	call := addCall(1, 1)
 	call.Payload = make([]byte, frameBytes/2)
 	healthy.send(call)
 	if got := healthy.receive(1)[1]; got.GetCode() != messages.Code_CODE_OK {

@@ -39,7 +39,8 @@ func Respond(w http.ResponseWriter, value any, err error) {
 	if e, ok := errors.AsType[*RouteError](err); ok {
 		p.Code, p.Status = e.Code, e.Status
 	} else if e, ok := errors.AsType[*actors.Error](err); ok {
-		p.Code, p.Status = actors.CodeName(e.Code), httpio.StatusOf(e.Code)
+		p.Code = actors.CodeName(e.Code)
+		p.Status = httpio.StatusOf(e.Code)
 	}
 	p.Write(w)
 }

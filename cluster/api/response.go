@@ -89,7 +89,8 @@ func (w *limitedWriter) writeLarge(p []byte) (written int, err error) {
 	response := w.limits.pool.Begin(len(p), w.drop)
 	defer response.End()
 	// Package h2 has its own time limit, which spares streams that only wait for their turn.
-	piece, h2 := pieceBytes, w.request.ProtoMajor == 2 && w.ownPort()
+	piece := pieceBytes
+	h2 := w.request.ProtoMajor == 2 && w.ownPort()
 	if h2 {
 		piece = smallWrite
 	}

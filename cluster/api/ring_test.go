@@ -200,10 +200,12 @@ func TestDecisionsUseTheNewestTable(t *testing.T) {
 		t.Helper()
 		return decode[api.StandView](t, n.do(http.MethodPost, "/v1/members/n2/"+decision, ""))
 	}
-	if first, again := decide("drain"), decide("drain"); !first.Changed || again.Changed {
+	first := decide("drain")
+	if again := decide("drain"); !first.Changed || again.Changed {
 		t.Errorf("drain: %+v, then %+v", first, again)
 	}
-	if first, again := decide("undrain"), decide("undrain"); !first.Changed || again.Changed {
+	first = decide("undrain")
+	if again := decide("undrain"); !first.Changed || again.Changed {
 		t.Errorf("undrain: %+v, then %+v", first, again)
 	}
 }

@@ -111,7 +111,7 @@ func TestRolesOverHTTP(t *testing.T) {
 				want = http.StatusUnauthorized
 			}
 			denied := got.status == http.StatusForbidden || got.status == http.StatusUnauthorized
-			if slices.Contains(strings.Fields(test.allowed), token) == denied || denied && got.status != want {
+			if slices.Contains(strings.Fields(test.allowed), token) == denied || (denied && got.status != want) {
 				t.Errorf("%s %s as %s: status %d %s", test.method, test.path, token, got.status, got.body)
 			}
 		}
@@ -170,7 +170,7 @@ func TestRolesOverRPC(t *testing.T) {
 			request := connect.NewRequest(&messages.InvokeRequest{Kind: test.kind, Key: "a", Method: test.method})
 			request.Header().Set("Authorization", "Bearer "+test.token)
 			_, err := c.CallUnary(t.Context(), request)
-			if (err == nil) != (test.want == 0) || err != nil && connect.CodeOf(err) != test.want {
+			if (err == nil) != (test.want == 0) || (err != nil && connect.CodeOf(err) != test.want) {
 				t.Errorf("%s, %s.%s: got %v, want %v", test.token, test.kind, test.method, err, test.want)
 			}
 		}

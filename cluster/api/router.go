@@ -111,7 +111,8 @@ func checkRequest(r *http.Request, e httpio.Endpoint) *httpio.Problem {
 
 // serveUnknownPath answers gRPC clients in their protocol, because they discard other bodies.
 func (rt *router) serveUnknownPath(w http.ResponseWriter, r *http.Request) {
-	near, hint := actors.Nearest(r.URL.Path, rt.paths), ""
+	near := actors.Nearest(r.URL.Path, rt.paths)
+	hint := ""
 	if near != "" {
 		hint = fmt.Sprintf(". Did you mean %s?", near)
 	}
@@ -137,5 +138,5 @@ func (rt *router) isPage(r *http.Request) bool {
 		return true
 	}
 	_, api := rt.endpoints[path]
-	return (path == "/" || !api && !strings.HasPrefix(path, "/v1/")) && strings.Contains(r.Header.Get("Accept"), "text/html")
+	return (path == "/" || (!api && !strings.HasPrefix(path, "/v1/"))) && strings.Contains(r.Header.Get("Accept"), "text/html")
 }

@@ -200,7 +200,8 @@ func TestReady(t *testing.T) {
 		"engine gone": {func(s *api.Status) { s.Failure = "disk full" }, "disk full"},
 	} {
 		n.engine.view = test.change
-		got, verbose := n.do(http.MethodGet, "/readyz", ""), n.do(http.MethodGet, "/readyz?verbose", "")
+		got := n.do(http.MethodGet, "/readyz", "")
+		verbose := n.do(http.MethodGet, "/readyz?verbose", "")
 		want := http.StatusOK
 		if test.says != "" {
 			want = http.StatusServiceUnavailable

@@ -74,7 +74,8 @@ func New(cfg Config) (*Server, error) {
 		endWatches()
 		return nil, err
 	}
-	endpoints, rpcErrors := httpio.Endpoints{}, connect.NewErrorWriter()
+	endpoints := httpio.Endpoints{}
+	rpcErrors := connect.NewErrorWriter()
 	s := &Server{
 		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: dispatch.NewUploads(cfg.Limits.CallBytes),
 		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),

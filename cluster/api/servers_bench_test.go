@@ -45,7 +45,8 @@ func BenchmarkGRPCServers(b *testing.B) {
 func callEcho(b *testing.B, addr string) {
 	var callers sync.WaitGroup
 	var started atomic.Int64
-	request, before := wrapperspb.Bytes(make([]byte, 64)), machine.CPUTime()
+	request := wrapperspb.Bytes(make([]byte, 64))
+	before := machine.CPUTime()
 	for range 8 {
 		conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {

@@ -28,7 +28,8 @@ const (
 
 // startWithUsers starts a server with the end users alice and bob, and a backend. Each token is its name.
 func startWithUsers(t *testing.T, limits api.Limits) *node {
-	file, text := filepath.Join(t.TempDir(), "access.yaml"), "tokens:\n"
+	file := filepath.Join(t.TempDir(), "access.yaml")
+	text := "tokens:\n"
 	const user = `role: user, kinds: [register], keys: ["*"]`
 	for name, rights := range map[string]string{"alice": user, "bob": user, "backend": "role: admin"} {
 		text += fmt.Sprintf("  - {name: %s, hash: %q, %s}\n", name, access.HashOf(name), rights)
@@ -227,7 +228,8 @@ func TestUserWhoReadsNothingIsRejected(t *testing.T) {
 func TestLiveQueriesPayForTheirConnections(t *testing.T) {
 	// Over HTTP/2, a live query counts for 48 KiB, and its connection for 32 KiB.
 	n := start(t, func(c *api.Config) { c.Limits.LiveQueries, c.Limits.LiveQueryHeap = 7, (32+3*48)<<10 })
-	shared, url := n.h2c(), "http://"+n.addr+livePath
+	shared := n.h2c()
+	url := "http://" + n.addr + livePath
 	open := []*events{live(t, shared, url), live(t, shared, url)}
 	response, err := n.h2c().Get(url)
 	if err != nil {

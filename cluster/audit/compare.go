@@ -15,7 +15,8 @@ import (
 // cut off are looked up in the sessions.
 func (g *group) compareWithLog(r *rowReader) error {
 	defer r.stop()
-	left, versions := maps.Clone(g.turns.settled), map[actors.ActorID]uint64{}
+	left := maps.Clone(g.turns.settled)
+	versions := map[actors.ActorID]uint64{}
 	waiting := map[request][]*Receipt{}
 	for _, one := range g.turns.later {
 		id := request{one.Partition, string(one.Client), one.Sequence}

@@ -52,7 +52,8 @@ func (g *group) choose() {
 		return cmp.Or(cmp.Compare(a.Applied.GetTableEpoch(), b.Applied.GetTableEpoch()),
 			cmp.Compare(a.Applied.GetIndex(), b.Applied.GetIndex()))
 	}).Applied
-	g.voters, g.outgoing = newest.GetVoters(), newest.GetVotersOutgoing()
+	g.voters = newest.GetVoters()
+	g.outgoing = newest.GetVotersOutgoing()
 	members := slices.Concat(g.voters, g.outgoing, newest.GetLearners(), newest.GetLearnersNext())
 	g.replicas = slices.DeleteFunc(g.replicas, func(c *storedReplica) bool {
 		former := !slices.Contains(members, c.ReplicaID)
@@ -162,7 +163,8 @@ func (g *group) compareReplicas(a, b *rowReader) error {
 			g.partition, g.committed, a.of.node, b.of.node, fmt.Sprintf(format, args...))
 		return errDiffers
 	}
-	x, y := a.next(), b.next()
+	x := a.next()
+	y := b.next()
 	for x != nil || y != nil {
 		order := compareRows(x, y)
 		switch {

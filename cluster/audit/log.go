@@ -140,6 +140,7 @@ func (g *group) has(c *storedReplica, index uint64) bool {
 	if c.Truncated >= index {
 		return true
 	}
-	e, i := g.log.at(index), slices.Index(g.replicas, c)
+	e := g.log.at(index)
+	i := slices.Index(g.replicas, c)
 	return e != nil && i >= 0 && e.holders&(1<<i) != 0
 }

@@ -65,7 +65,8 @@ func parseReceipt(line string, numberOfKey func(kind, key, idempotencyKey string
 		if r.Kind == "" || r.Key == "" {
 			return nil, errors.New(`an idempotency key is scoped to one actor: add "kind" and "key"`)
 		}
-		r.Client, r.Sequence = numberOfKey(r.Kind, r.Key, r.IdempotencyKey), 0
+		r.Client = numberOfKey(r.Kind, r.Key, r.IdempotencyKey)
+		r.Sequence = 0
 	}
 	return r, nil
 }

@@ -64,7 +64,7 @@ func (g *group) takeReceipts() {
 			continue
 		}
 		g.ledger.receipts[p] = slices.DeleteFunc(g.ledger.receipts[p], func(r *Receipt) bool {
-			own := g.covers(p) || r.Index <= split.GetIndex() && g.log.at(r.Index) != nil
+			own := g.covers(p) || (r.Index <= split.GetIndex() && g.log.at(r.Index) != nil)
 			if own {
 				g.receipts = append(g.receipts, r)
 			}

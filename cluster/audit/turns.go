@@ -45,7 +45,7 @@ type change struct {
 
 // isStream reports whether a session numbers sends, atomic or not. Such a session never expires.
 func isStream(client string) bool {
-	return len(client) == 12 && strings.HasPrefix(client, "send") || protocol.IsAtomicSession(client)
+	return (len(client) == 12 && strings.HasPrefix(client, "send")) || protocol.IsAtomicSession(client)
 }
 
 // readTurns checks the log: every request took effect once, every change follows the one
@@ -119,7 +119,8 @@ func (g *group) change(t *messages.Turn, e *replica.ShelvedEntry) {
 		return
 	}
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
-	last, gone := g.turns.newest[id], t.GetState().GetDeleted()
+	last := g.turns.newest[id]
+	gone := t.GetState().GetDeleted()
 	if last != nil && !gone && t.GetVersion() != last.version+1 {
 		g.report.violate("partition %d: entry %d makes version %d of %s/%s, and entry %d made version %d",
 			g.partitionOf(t), e.Index, t.GetVersion(), id.Kind, id.Key, last.index, last.version)
@@ -157,8 +158,8 @@ func (g *group) receipt(r *Receipt, e *replica.ShelvedEntry) {
 // isOf reports whether a receipt matches a turn.
 func (r *Receipt) isOf(t *messages.Turn) bool {
 	switch {
-	case t.GetFenced() || t.GetPrepared() != nil || protocol.IsAborted(t) || r.Kind != "" && r.Kind != t.GetKind() ||
-		r.Key != "" && r.Key != t.GetKey() || r.Method != "" && r.Method != t.GetMethod():
+	case t.GetFenced() || t.GetPrepared() != nil || protocol.IsAborted(t) || (r.Kind != "" && r.Kind != t.GetKind()) ||
+		(r.Key != "" && r.Key != t.GetKey()) || (r.Method != "" && r.Method != t.GetMethod()):
 		return false
 	case len(r.Client) > 0:
 		return bytes.Equal(r.Client, t.GetRequest().GetClient()) && r.Sequence == t.GetRequest().GetSequence()

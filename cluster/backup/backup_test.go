@@ -291,7 +291,8 @@ func TestHostileBackups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		from, to := tar.NewReader(in), tar.NewWriter(out)
+		from := tar.NewReader(in)
+		to := tar.NewWriter(out)
 		for {
 			h, err := from.Next()
 			if errors.Is(err, io.EOF) {
@@ -398,7 +399,8 @@ func TestVerifyTellsAbandonedSendsFromProblems(t *testing.T) {
 			s := sound(t)
 			sender := sent(2, ends[0])
 			sender.Term, sender.Eras = test.term, test.eras
-			s[1], s[2] = chunkOf(1, sender), chunkOf(2, s[2].GetApplied(), streamRow(t, 1, ends[1]))
+			s[1] = chunkOf(1, sender)
+			s[2] = chunkOf(2, s[2].GetApplied(), streamRow(t, 1, ends[1]))
 			report, err := Verify(level5Source{s})
 			if err != nil || len(report.OneSided)+len(report.Problems) != 1 || test.oneSided != (len(report.OneSided) == 1) {
 				t.Errorf("%s, which the %s lacks: one-sided %q, problems %q, %v", name, lacks, report.OneSided, report.Problems, err)

@@ -72,7 +72,8 @@ func (p *PartitionWriter) Add(c *messages.BackupChunk) error {
 		return fmt.Errorf("partition %d: encode chunk %d: %w", p.out.GetPartition(), c.GetNumber(), err)
 	}
 	if c.GetLast() {
-		p.out.Index, p.out.Term = c.GetApplied().GetIndex(), c.GetApplied().GetTerm()
+		p.out.Index = c.GetApplied().GetIndex()
+		p.out.Term = c.GetApplied().GetTerm()
 	}
 	for _, part := range [][]byte{binary.AppendUvarint(nil, uint64(len(data))), data} {
 		if _, err := io.MultiWriter(p.file, p.hash).Write(part); err != nil {
@@ -97,7 +98,9 @@ func (p *PartitionWriter) Close() (*messages.BackupFile, error) {
 	if err := p.file.Commit(); err != nil {
 		return nil, fmt.Errorf("write the file of partition %d: %w", p.out.GetPartition(), err)
 	}
-	p.out.Rows, p.out.Chunks, p.out.Sha256 = p.check.Rows(), p.check.Chunks(), p.hash.Sum(nil)
+	p.out.Rows = p.check.Rows()
+	p.out.Chunks = p.check.Chunks()
+	p.out.Sha256 = p.hash.Sum(nil)
 	return p.out, nil
 }
 

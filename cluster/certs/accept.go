@@ -35,7 +35,9 @@ func AcceptRenewal(current *tls.Config, name string, certificate, ca, key []byte
 	if err != nil {
 		return err
 	}
-	leaf, between, next := chain[0], poolOf(chain[1:]), poolOf(roots)
+	leaf := chain[0]
+	between := poolOf(chain[1:])
+	next := poolOf(roots)
 	if !samePublicKey(leaf.PublicKey, private.Public()) {
 		return errors.New("the renewed certificate has another key")
 	}

@@ -162,7 +162,8 @@ func Rotate(dir string, o Options) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.cross, a.roots = []*x509.Certificate{cross}, append(a.roots, old.roots...)
+	a.cross = []*x509.Certificate{cross}
+	a.roots = append(a.roots, old.roots...)
 	// Open ignores a cross-certificate of another key, so an interruption changes nothing.
 	if err := WriteFile(filepath.Join(dir, crossFile), encodeCertificates(cross)); err != nil {
 		return nil, err

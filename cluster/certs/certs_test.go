@@ -138,7 +138,7 @@ func TestCreatedCertificatesAuthenticateNodesAndClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, file := range []string{filepath.Join(home, CAKeyFile), filepath.Join(dir, "client.key")} {
-		if info, err := os.Stat(file); err != nil || info.Mode().Perm()&0o077 != 0 && os.PathSeparator == '/' {
+		if info, err := os.Stat(file); err != nil || (info.Mode().Perm()&0o077 != 0 && os.PathSeparator == '/') {
 			t.Errorf("%s is readable by others: %v, %v", file, info.Mode(), err)
 		}
 	}
@@ -184,7 +184,9 @@ func TestLoadReadsFilesAsPeopleSaveThem(t *testing.T) {
 	}
 	dir := nodeDir(t, a, "n1")
 	other := read(nodeDir(t, a, "n1"), "node.key")
-	ca, cert, key := read(dir, "ca.crt"), read(dir, "node.crt"), read(dir, "node.key")
+	ca := read(dir, "ca.crt")
+	cert := read(dir, "node.crt")
+	key := read(dir, "node.key")
 	for _, test := range []struct{ about, file, text, want string }{
 		{"byte order mark and CRLF", "node.crt", "\ufeff" + strings.ReplaceAll(cert, "\n", "\r\n"), ""},
 		{"UTF-16", "node.key", utf16Text(key), ""},
@@ -206,7 +208,7 @@ func TestLoadReadsFilesAsPeopleSaveThem(t *testing.T) {
 			}
 		}
 		_, err := Load(work, NodeOwner)
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
 			t.Errorf("%s: got %v, want %q", test.about, err, test.want)
 		}
 	}
@@ -283,14 +285,16 @@ func TestLoadReadsOtherAuthorities(t *testing.T) {
 }
 
 func TestSourceFollowsNewFiles(t *testing.T) {
-	first, second := newCA(t, t.TempDir()), newCA(t, t.TempDir())
+	first := newCA(t, t.TempDir())
+	second := newCA(t, t.TempDir())
 	dir := nodeDir(t, first, "n1")
 	source, err := NewSource(dir, NodeOwner, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	server := source.Server(tls.RequireAndVerifyClientCert)
-	before, after := mustLoad(t, dir, NodeOwner), mustLoad(t, nodeDir(t, second, "n1"), NodeOwner)
+	before := mustLoad(t, dir, NodeOwner)
+	after := mustLoad(t, nodeDir(t, second, "n1"), NodeOwner)
 	if changed, err := source.Reload(); changed || err != nil {
 		t.Errorf("Reload of the same files: %t, %v", changed, err)
 	}
@@ -400,7 +404,8 @@ func TestRotationAcceptsOldAndNewInAnyOrder(t *testing.T) {
 
 // TestRenewalNeedsTheCurrentCA checks answers of a node that wants to add a CA of its own.
 func TestRenewalNeedsTheCurrentCA(t *testing.T) {
-	a, foreign := newCA(t, t.TempDir()), newCA(t, t.TempDir())
+	a := newCA(t, t.TempDir())
+	foreign := newCA(t, t.TempDir())
 	current := mustLoad(t, nodeDir(t, a, "n1"), NodeOwner)
 	old := current.Certificates[0].Leaf
 	request, key, err := Request("n1")
@@ -427,7 +432,7 @@ func TestRenewalNeedsTheCurrentCA(t *testing.T) {
 		{"without its own CA", "n1", sign(a), foreign.Roots(), "not valid with the new ca.crt"},
 	} {
 		err := AcceptRenewal(current, test.name, test.certificate, test.ca, key)
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
 			t.Errorf("%s: got %v, want %q", test.about, err, test.want)
 		}
 	}

@@ -79,7 +79,8 @@ func (l *loaded) pair(dir, owner string) (*tls.Certificate, error) {
 	if !exists(filepath.Join(dir, owner+".crt")) && exists(filepath.Join(dir, "tls.crt")) {
 		name = "tls"
 	}
-	certFile, keyFile := filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
+	certFile := filepath.Join(dir, name+".crt")
+	keyFile := filepath.Join(dir, name+".key")
 	chain, key, leaf, err := l.match(certFile, keyFile)
 	if err != nil {
 		return nil, err
@@ -260,7 +261,8 @@ const newSuffix = ".new"
 // Write stores the pair as an owner's files in a directory, which it creates if necessary. A
 // process that reads or restarts at any moment finds a matching pair.
 func (p *Pair) Write(dir, owner string) error {
-	certFile, keyFile := filepath.Join(dir, owner+".crt"), filepath.Join(dir, owner+".key")
+	certFile := filepath.Join(dir, owner+".crt")
+	keyFile := filepath.Join(dir, owner+".key")
 	if err := files.ReplaceLike(keyFile+newSuffix, keyFile, p.Key, 0o600); err != nil {
 		return err
 	}

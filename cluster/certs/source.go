@@ -90,7 +90,8 @@ func (s *Source) check() {
 	if again && !s.logged {
 		s.logger.Warn("new certificates are unusable; the previous ones stay in use", "dir", s.dir, "error", err)
 	}
-	s.problem, s.logged = err.Error(), again
+	s.problem = err.Error()
+	s.logged = again
 }
 
 // Reload reads the files immediately, for example on SIGHUP. It reports whether the

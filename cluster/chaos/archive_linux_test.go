@@ -18,7 +18,8 @@ func TestPointInTimeRecovery(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("it takes minutes: make long, or set LONG=1")
 	}
-	program, key := filepath.Join(t.TempDir(), "ringmaster"), filepath.Join(t.TempDir(), "key")
+	program := filepath.Join(t.TempDir(), "ringmaster")
+	key := filepath.Join(t.TempDir(), "key")
 	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
 	store := s3test.Start(t)
 	location := store.Location("bank")

@@ -80,7 +80,9 @@ func backupDisaster(t *testing.T, program string) {
 	c.do(err)
 	newest := entries[slices.IndexFunc(entries, func(e backups.Entry) bool { return e.State == backups.Complete })]
 
-	restored, key, objects := startBackingUp(t, program, program), filepath.Join(t.TempDir(), "key"), store.Keys()
+	restored := startBackingUp(t, program, program)
+	key := filepath.Join(t.TempDir(), "key")
+	objects := store.Keys()
 	c.do(os.WriteFile(key, []byte(s3test.Identity+"\n"), 0o600))
 	restored.command("restore", location, "--identity-file", key)
 	restored.checkPayments(payments, newest.Time)
@@ -141,7 +143,8 @@ func startCluster(t *testing.T, program string, cfg ProcessConfig) *backingUp {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
 	// No node is replaced, however slow the machine is.
-	cfg.Dir, cfg.Partitions, cfg.Flags = t.TempDir(), 8, []string{"--replace-after", "1h"}
+	cfg.Dir = t.TempDir()
+	cfg.Partitions, cfg.Flags = 8, []string{"--replace-after", "1h"}
 	p, err := StartProcesses(ctx, cfg)
 	t.Cleanup(func() { _ = p.Close() }) // the test has destroyed some clusters
 	c := &backingUp{&upgrading{t: t, ctx: ctx, p: p}, program}
@@ -216,7 +219,8 @@ func (c *backingUp) outage(store *s3test.Server, fault s3test.Fault, p *payments
 	c.t.Helper()
 	last := c.until("backups to work", func(v *backups.View) bool { return v.FailuresInARow == 0 }).LastGood
 	store.SetFault(fault)
-	before, began := p.count.Load(), time.Now()
+	before := p.count.Load()
+	began := time.Now()
 	v := c.until("a backup to fail", func(v *backups.View) bool { return v.FailuresInARow > 0 && v.Failures[0].Number > last.Number })
 	c.wait("payments during the outage", func() bool { return p.count.Load() > before+100 })
 	c.t.Logf("%d payments in an outage of %.0f s", p.count.Load()-before, time.Since(began).Seconds())

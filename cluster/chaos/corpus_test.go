@@ -117,7 +117,8 @@ func historyOf(t *testing.T, b *actors.Behavior, lines string) []*consistency.Op
 			Client: len(ops), Actor: actors.ActorID{Kind: b.Kind(), Key: "x"}, Method: m, Payload: encoded(t, m.Request, request),
 			Call: now, Return: math.MaxInt64,
 		}
-		ops, open[client] = append(ops, op), op
+		ops = append(ops, op)
+		open[client] = op
 	}
 	return ops
 }

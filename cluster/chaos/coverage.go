@@ -36,7 +36,8 @@ func expectedCoverage(cfg Config) *coverage.Report {
 // testedKinds returns the kinds whose public methods the workloads should cover. Indexes and subscriptions
 // need only some.
 func testedKinds(cfg Config) map[string]bool {
-	special, tested := specialWorkloads(cfg.Behaviors), map[string]bool{}
+	special := specialWorkloads(cfg.Behaviors)
+	tested := map[string]bool{}
 	for _, name := range cfg.Workloads {
 		if b := special[name]; b != nil && name != "indexes" && name != subscriptionsWorkload {
 			name = b.Kind()
@@ -49,7 +50,8 @@ func testedKinds(cfg Config) map[string]bool {
 // addCoverage adds what the record has covered, which expects everything that the program has. If the user chose
 // workloads, only their kinds must be complete. The special ones need not reach internal methods.
 func (r *recorder) addCoverage(cfg Config, covered *coverage.Report) {
-	tested, generated := testedKinds(cfg), generatedKinds(cfg)
+	tested := testedKinds(cfg)
+	generated := generatedKinds(cfg)
 	for _, b := range cfg.Behaviors {
 		if cfg.allKinds || slices.Contains(generated, b.Kind()) || cfg.scenarioNeeds(b.Kind()) {
 			continue

@@ -200,8 +200,9 @@ func scaleKill(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, e
 		return "", nil, err
 	}
 	others := slices.DeleteFunc(r.nodes(), func(n string) bool { return n == name })
-	victim, after, down := pick(rng, others, 1)[0], time.Duration(rng.IntN(4000))*time.Millisecond,
-		time.Duration(rng.IntN(3000))*time.Millisecond
+	victim := pick(rng, others, 1)[0]
+	after := time.Duration(rng.IntN(4000)) * time.Millisecond
+	down := time.Duration(rng.IntN(3000)) * time.Millisecond
 	return fmt.Sprintf("%s, and %s is killed after %.1f s", text, victim, after.Seconds()), func() error {
 		killed := make(chan error, 1)
 		go func() {
@@ -301,7 +302,8 @@ func gossipLost(r *run, _ *rand.Rand, length time.Duration) (string, func() erro
 }
 
 func slowLinks(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
-	to, delay := pick(rng, r.nodes(), 1)[0], 5+rng.Int64N(300)
+	to := pick(rng, r.nodes(), 1)[0]
+	delay := 5 + rng.Int64N(300)
 	end := r.everywhere(cluster.InjectedFaults{
 		Links: links(func(l *cluster.LinkFault) { l.DelayMs, l.JitterMs = delay, delay/2 }, to),
 	}, length)
@@ -315,7 +317,8 @@ func lossy(r *run, rng *rand.Rand, length time.Duration) (string, func() error, 
 }
 
 func diskSlow(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
-	victims, ms := some(rng, r.nodes()), 10+rng.Int64N(400)
+	victims := some(rng, r.nodes())
+	ms := 10 + rng.Int64N(400)
 	if rng.IntN(4) == 0 {
 		victims = r.nodes()
 	}

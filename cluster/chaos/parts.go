@@ -38,7 +38,8 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 				return nil, fmt.Errorf("start a new cluster for %s: %w", part.title(), err)
 			}
 		}
-		began, report := time.Since(zero), part.Report
+		began := time.Since(zero)
+		report := part.Report
 		part.Report = func(e Event) { e.At += began; report(e) }
 		part.announce = len(p.parts) > 1 || part.scenario != nil
 		result, err := runPart(ctx, part)
@@ -48,7 +49,9 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		all = all.merge(result, began)
 	}
 	all.Coverage.Evidence = nil // only for adding reports
-	all.Invariants, all.Skipped, all.Missing = all.Coverage.Checked(), p.skipped, append(all.Coverage.Missing(), p.skipped...)
+	all.Invariants = all.Coverage.Checked()
+	all.Skipped = p.skipped
+	all.Missing = append(all.Coverage.Missing(), p.skipped...)
 	return all, nil
 }
 
@@ -135,7 +138,8 @@ func (p *plan) addScenario(cfg Config, s scenario.Scenario) error {
 		p.skip(s.Name, "these nodes would run its real tasks; --tasks allows that")
 		return nil
 	}
-	cfg.scenario, cfg.Workloads, cfg.part = &s, nil, xxhash.Sum64String(s.Name)
+	cfg.scenario, cfg.Workloads = &s, nil
+	cfg.part = xxhash.Sum64String(s.Name)
 	if len(trial.Workloads) == 0 {
 		own := cfg
 		own.Behaviors = behaviors

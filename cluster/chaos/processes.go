@@ -120,7 +120,8 @@ func (p *Processes) add(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count++
-	n.number, n.name = p.count, nodeName(p.count)
+	n.number = p.count
+	n.name = nodeName(p.count)
 	n.dir = filepath.Join(p.cfg.Dir, n.name)
 	p.nodes = append(p.nodes, n)
 	return os.MkdirAll(n.dir, 0o700)
@@ -135,7 +136,8 @@ func (p *Processes) freePort(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		p.nextPort, p.endPort, p.releases = first, first+machine.PortsPerBlock, append(p.releases, release)
+		p.nextPort, p.endPort = first, first+machine.PortsPerBlock
+		p.releases = append(p.releases, release)
 	}
 	p.nextPort++
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.nextPort-1)), nil
@@ -231,12 +233,15 @@ func (p *Processes) Start(_ context.Context, node string) error {
 	}
 	defer log.Close()
 	n.aheadAtStart.Store(p.ahead.Load())
-	program, flags := p.cfg.Program, slices.Concat(p.cfg.Prefix, p.flags(n))
+	flags := slices.Concat(p.cfg.Prefix, p.flags(n))
+	program := p.cfg.Program
 	if spaces := p.cfg.Namespaces; spaces != nil {
-		program, flags = "ip", append([]string{"netns", "exec", spaces.host(n.host), program}, flags...)
+		flags = append([]string{"netns", "exec", spaces.host(n.host), program}, flags...)
+		program = "ip"
 	}
 	cmd := exec.Command(program, flags...) //nolint:noctx // the process outlives the call
-	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, environment()
+	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Env = environment()
 	ownGroup(cmd)
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", node, err)

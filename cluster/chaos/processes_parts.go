@@ -97,7 +97,8 @@ func (p *Processes) closeTasks() error {
 // withClock adds the jumps since a node's start to its faults. They must then not expire.
 func (p *Processes) withClock(n *process, u cluster.InjectedFaults) cluster.InjectedFaults {
 	if jumped := time.Duration(p.ahead.Load() - n.aheadAtStart.Load()); jumped > 0 {
-		u.ClockOffsetMs, u.ForMs = u.ClockOffsetMs+jumped.Milliseconds(), 0
+		u.ClockOffsetMs += jumped.Milliseconds()
+		u.ForMs = 0
 	}
 	return u
 }

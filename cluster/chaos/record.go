@@ -150,7 +150,7 @@ func (s *subject) begin(op *consistency.Op, keep bool) {
 	}
 	// A pause without calls is not an outage.
 	const pause = time.Second
-	if now := time.Duration(op.CallTime); s.since == 0 || s.waiting == 0 && now > s.failed+pause {
+	if now := time.Duration(op.CallTime); s.since == 0 || (s.waiting == 0 && now > s.failed+pause) {
 		s.since = now
 	}
 	s.waiting++

@@ -31,7 +31,8 @@ func NewRemote(ctx context.Context, addresses []string) (*Remote, error) {
 		if err := ask(ctx, http.MethodGet, address, "/v1/chaos", nil, &cluster.InjectedFaults{}); err != nil {
 			return nil, err
 		}
-		r.names, r.ports[status.Name] = append(r.names, status.Name), address
+		r.names = append(r.names, status.Name)
+		r.ports[status.Name] = address
 	}
 	return r, nil
 }

@@ -115,7 +115,8 @@ func causeOf(violations []string) string {
 	first, others := "", false
 	for _, text := range violations {
 		guarantee, _, _ := strings.Cut(text, ": ")
-		first, others = cmp.Or(first, mistakes[guarantee]), others || mistakes[guarantee] == ""
+		first = cmp.Or(first, mistakes[guarantee])
+		others = others || mistakes[guarantee] == ""
 	}
 	if first != "" && others {
 		return first + "; fix that first, because it may be why " + wrongData

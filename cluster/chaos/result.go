@@ -100,7 +100,8 @@ func (r *run) result() *Result {
 	if r.cfg.scenario != nil {
 		res.Scenarios = []string{r.cfg.scenario.Name}
 		if len(r.loads) == 0 { // the scenario sets the pace, and its steps are part of the coverage
-			res.Clients, least = r.driver.Clients(), 0
+			res.Clients = r.driver.Clients()
+			least = 0
 		}
 	}
 	res.Excerpts = j.excerpts
@@ -110,7 +111,8 @@ func (r *run) result() *Result {
 	slices.SortStableFunc(res.Events, func(a, b Event) int { return int(a.At - b.At) })
 	res.outages()
 	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)
-	res.Coverage, res.Missing = r.rec.coverage, r.rec.coverage.Missing()
+	res.Coverage = r.rec.coverage
+	res.Missing = r.rec.coverage.Missing()
 	if r.noVerdict != "" {
 		res.NoVerdict = r.noVerdict
 	} else if res.Acked < least {

@@ -98,7 +98,8 @@ func (r *run) play(ctx context.Context) error {
 	}
 	ctx, cancel := r.untilFailure(ctx)
 	defer cancel()
-	stop, steps := r.load(), r.driver.Start()
+	stop := r.load()
+	steps := r.driver.Start()
 	err := r.injectFaults(ctx)
 	stop()
 	if err == nil {
@@ -174,7 +175,8 @@ func (r *run) load() (stop func()) {
 	done := make(chan struct{})
 	var callers sync.WaitGroup
 	for i := 0; i < r.cfg.Clients && len(r.loads) > 0; i++ {
-		w, c := r.loads[i%len(r.loads)], r.caller(i)
+		w := r.loads[i%len(r.loads)]
+		c := r.caller(i)
 		rng := rand.New(rand.NewPCG(r.cfg.Seed, uint64(i)+1000))
 		callers.Go(func() {
 			for {
@@ -196,7 +198,8 @@ func (r *run) load() (stop func()) {
 
 // injectFaults injects faults until the run's duration has passed.
 func (r *run) injectFaults(ctx context.Context) error {
-	rng, jumps := rand.New(rand.NewPCG(r.cfg.Seed, 0xfa+r.cfg.part<<8)), rand.New(rand.NewPCG(r.cfg.Seed, 0xc1))
+	rng := rand.New(rand.NewPCG(r.cfg.Seed, 0xfa+r.cfg.part<<8))
+	jumps := rand.New(rand.NewPCG(r.cfg.Seed, 0xc1))
 	end := time.Now().Add(r.cfg.Duration)
 	r.pause(ctx, min(2*time.Second, r.cfg.Duration/10))
 	for time.Now().Before(end) && ctx.Err() == nil {
@@ -242,13 +245,15 @@ func (r *run) episode(ctx context.Context, rng *rand.Rand, left time.Duration) e
 
 // draw chooses a fault.
 func (r *run) draw(rng *rand.Rand) fault {
-	name, all := r.cfg.Faults[rng.IntN(len(r.cfg.Faults))], faults()
+	name := r.cfg.Faults[rng.IntN(len(r.cfg.Faults))]
+	all := faults()
 	return all[slices.IndexFunc(all, func(f fault) bool { return f.name == name })]
 }
 
 // begin injects a fault.
 func (r *run) begin(f fault, rng *rand.Rand, length time.Duration) (end func() error, err error) {
-	at, name := r.rec.now(), f.name
+	at := r.rec.now()
+	name := f.name
 	text, heal, err := f.begin(r, rng, length)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -101,14 +101,17 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 	}
 	for since := time.Now(); !r.driver.Failed(); r.pause(r.ctx, pollEvery) {
 		// The clients come first: one that works now may have started something that pending has not seen.
-		done, idle := workloads.Done(), workloads.Idle()
+		done := workloads.Done()
+		idle := workloads.Idle()
 		busy, due, err := r.pending()
 		end.observed = err == nil && r.cfg.forwardsTasks()
-		waits, quiet := r.waits(due), idle && len(busy) == 0
+		waits := r.waits(due)
+		quiet := idle && len(busy) == 0
 		switch canJump := end.observed && len(waits) > 0 && jumps > 0; {
 		case canJump && (quiet || time.Since(since) > jumpAfter):
 			r.jump(waits[len(waits)-1])
-			since, jumps = time.Now(), jumps-1
+			since = time.Now()
+			jumps--
 		case !quiet && time.Since(since) < patience:
 		case !done:
 			r.tell("note", "the run ends the steps that still wait")
@@ -146,7 +149,8 @@ const accompanyPatience = 5
 func (r *run) accompany(ctx context.Context, what string, crew *driver.Crew) {
 	defer crew.Dismiss()
 	limit := accompanyPatience * r.cfg.Patience
-	for began, jumped := time.Now(), time.Now(); !crew.Done(); r.pause(r.ctx, pollEvery/5) {
+	began := time.Now()
+	for jumped := time.Now(); !crew.Done(); r.pause(r.ctx, pollEvery/5) {
 		if ctx.Err() != nil {
 			r.noVerdict = "the run was interrupted during " + what
 			return

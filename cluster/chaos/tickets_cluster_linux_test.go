@@ -169,7 +169,8 @@ func (s *shop) sell(callers int, markets ...*market) *sales {
 	var running sync.WaitGroup
 	for caller := range callers {
 		running.Go(func() {
-			m, rng := markets[caller%len(markets)], rand.New(rand.NewPCG(1, uint64(caller)))
+			m := markets[caller%len(markets)]
+			rng := rand.New(rand.NewPCG(1, uint64(caller)))
 			for i := 0; !stopped.Load(); i++ {
 				s.buy(all, m, m.draw(rng), fmt.Sprint("purchase-", caller, "-", i))
 			}
@@ -193,7 +194,7 @@ func (s *shop) buy(all *sales, m *market, p purchase, key string) {
 			return
 		case s.t.Context().Err() != nil:
 			return
-		case !mayRetry(err) || sched.Sleep(ctx, shopPause) != nil && s.t.Context().Err() == nil:
+		case !mayRetry(err) || (sched.Sleep(ctx, shopPause) != nil && s.t.Context().Err() == nil):
 			s.t.Errorf("%s, %+v: %v", key, p, err)
 			return
 		}

@@ -61,7 +61,8 @@ func ticketShop() []*actors.Behavior {
 				add(tx.State, "money", -number(m, "price"))
 				walletReceive.Send(tx, seller, wrapperspb.Int32(int32(number(m, "price"))), actors.Atomic())
 				for _, v := range m.GetFields()["tickets"].GetListValue().GetValues() {
-					event, seats := v.GetStructValue().GetFields()["event"].GetStringValue(), number(v.GetStructValue(), "seats")
+					event := v.GetStructValue().GetFields()["event"].GetStringValue()
+					seats := number(v.GetStructValue(), "seats")
 					add(tx.State, "seats", seats)
 					eventReserve.Send(tx, event, wrapperspb.Int32(int32(seats)), actors.Atomic())
 				}

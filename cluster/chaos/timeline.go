@@ -76,7 +76,8 @@ func (t *timeline) add(op *consistency.Op, began, ended, gap time.Duration, err 
 		s.Acked++
 		t.totals.Acked++
 		us := max(int64((ended-began)/time.Microsecond), 1)
-		_, _ = t.current.RecordValue(us), t.all.RecordValue(us) // above 2 min it is cut off
+		_ = t.current.RecordValue(us)
+		_ = t.all.RecordValue(us) // above 2 min it is cut off
 	case consistency.Refused:
 		s.Refused++
 		t.totals.Refused++

@@ -28,7 +28,8 @@ const shopCallers = 12
 // few transactions at a time that each turn would get its own fsync.
 func TestTransactionsSurviveKills(t *testing.T) {
 	testkit.Slow(t)
-	total, betweenKills, markets := int64(100), int64(40), []*market{newMarket("", 40, 60)}
+	total, betweenKills := int64(100), int64(40)
+	markets := []*market{newMarket("", 40, 60)}
 	if os.Getenv("LONG") != "" {
 		total, betweenKills = 100_000, 2000
 		for i := range 49 {
@@ -36,7 +37,8 @@ func TestTransactionsSurviveKills(t *testing.T) {
 		}
 	}
 	s := startShop(t, 3)
-	all, kills := s.sell(6*len(markets), markets...), 0
+	all := s.sell(6*len(markets), markets...)
+	kills := 0
 	reads, stopReads := s.audit(all)
 	for ; all.committed.Load() < total; kills++ {
 		s.awaitSales(all, betweenKills)
@@ -116,7 +118,8 @@ func (s *shop) checkHistory(m *market) {
 // Two of five nodes are lost, and with them the majority of the system partition and of others.
 func TestTransactionsAfterLostMajority(t *testing.T) {
 	testkit.Slow(t)
-	s, m := startShop(t, 5), newMarket("", 40, 60)
+	s := startShop(t, 5)
+	m := newMarket("", 40, 60)
 	l := s.planLoss(2, func(l *loss) bool { return l.left[0] == 1 })
 	all := s.sell(shopCallers, m)
 	locked := s.lose(l, all)
@@ -141,7 +144,8 @@ func TestTransactionsAfterLostPartitions(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("it repeats most of TestTransactionsAfterLostMajority: make long, or set LONG=1")
 	}
-	s, m := startShop(t, 5), newMarket("", 100, 0)
+	s := startShop(t, 5)
+	m := newMarket("", 100, 0)
 	l := s.planLoss(3, func(l *loss) bool { return l.left[0] > 0 && slices.Contains(l.left, 0) })
 	// A lost wallet forgets its purchases, so their retries would run again.
 	var lost []string
@@ -182,7 +186,8 @@ func (l *loss) leftOf(wallet string) int {
 
 // planLoss chooses nodes whose loss leaves some partitions with a majority and some without.
 func (s *shop) planLoss(count int, fits func(*loss) bool) *loss {
-	names, partitions := s.nodes.Nodes(), s.status().Partitions
+	names := s.nodes.Nodes()
+	partitions := s.status().Partitions
 	for choice := range 1 << len(names) {
 		l := &loss{}
 		for i, name := range names {

@@ -10,7 +10,8 @@ import (
 // restoreBackup checks that this source verifies, exports and restores a backup that the release has
 // written of the open accounts, values and runs. The new cluster has another number of partitions.
 func (u *upgrading) restoreBackup(older, newer string) {
-	t, dir := u.t, u.t.TempDir()
+	t := u.t
+	dir := u.t.TempDir()
 	execute(t, dir, older, "backup", "create", "old.tar", "--addr", u.p.Addresses()[0])
 	execute(t, dir, newer, "backup", "verify", "old.tar")
 	p, err := StartProcesses(u.ctx, ProcessConfig{Program: newer, Dir: t.TempDir(), Nodes: 1, Partitions: 5})
@@ -20,7 +21,8 @@ func (u *upgrading) restoreBackup(older, newer string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	restored, addr := &upgrading{t: t, ctx: u.ctx, p: p, valueVersion: u.valueVersion}, p.Addresses()[0]
+	restored := &upgrading{t: t, ctx: u.ctx, p: p, valueVersion: u.valueVersion}
+	addr := p.Addresses()[0]
 	restored.wait("the new cluster", func() bool { return p.Ready(u.ctx, "n1") })
 	execute(t, dir, newer, "restore", "old.tar", "--addr", addr)
 	restored.open()                    // repeats the idempotency keys; accounts reject a second opening

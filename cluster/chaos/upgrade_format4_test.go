@@ -36,13 +36,15 @@ func upgradeFormat4(t *testing.T, source string) {
 	if err := os.CopyFS(filepath.Join(source, "format4"), os.DirFS("testdata/format4")); err != nil {
 		t.Fatal(err)
 	}
-	older, newer := buildRelease(t, source, "./format4"), filepath.Join(t.TempDir(), "newer")
+	older := buildRelease(t, source, "./format4")
+	newer := filepath.Join(t.TempDir(), "newer")
 	execute(t, "", "go", "build", "-o", newer, "./testdata/format4")
 	u := startFormat4(t, older)
 	u.openMap("upgraded")
 	u.openMap("finalized")
 	u.underLoad(func() { u.restart(older, "n1") }) // a start writes a table
-	before, counts := u.awaitArchive(), u.added
+	before := u.awaitArchive()
+	counts := u.added
 
 	u.repairTables(newer, "n1")
 	u.underLoad(func() { u.restart(newer, "n2", "n3") })

@@ -59,7 +59,8 @@ func upgradeCluster(t *testing.T, older, newer string) uint32 {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u, begun := &upgrading{t: t, ctx: ctx, p: p}, time.Now()
+	u := &upgrading{t: t, ctx: ctx, p: p}
+	begun := time.Now()
 	defer func() { t.Logf("the cluster took %.0f s", time.Since(begun).Seconds()) }()
 	u.whole("the release")
 	u.open()
@@ -147,7 +148,8 @@ func unpackRelease(t *testing.T, commit string) string {
 	if err := known.Run(); err != nil {
 		t.Skipf("the history here lacks the release %s, as a shallow clone's does: %v", commit, err)
 	}
-	source, packed := t.TempDir(), filepath.Join(t.TempDir(), "source.tar")
+	source := t.TempDir()
+	packed := filepath.Join(t.TempDir(), "source.tar")
 	execute(t, filepath.Join("..", ".."), "git", "archive", "-o", packed, commit)
 	execute(t, source, "tar", "-xf", packed)
 	return source

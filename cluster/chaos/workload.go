@@ -104,7 +104,7 @@ func whyNoWorkload(cfg Config, b *actors.Behavior) string {
 // notDerivable returns why the answers of a kind's clients are not enough to check it; "" if they are.
 func notDerivable(cfg Config, b *actors.Behavior) string {
 	for name, special := range specialWorkloads(cfg.Behaviors) {
-		if special == b && name != subscriptionsWorkload || name == "indexes" && b.Kind() == "email" {
+		if (special == b && name != subscriptionsWorkload) || (name == "indexes" && b.Kind() == "email") {
 			return "it has sends or timers"
 		}
 	}

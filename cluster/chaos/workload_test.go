@@ -130,9 +130,10 @@ func TestRandomRequestsSkipInternalMethods(t *testing.T) {
 		t.Fatal(err)
 	}
 	called := callList{actorstest.New(t, b, workflow.Stock()), map[string]bool{}}
-	c, rng := &caller{
+	c := &caller{
 		rec: &recorder{zero: time.Now(), timeline: newTimeline()}, client: called, timeout: time.Minute,
-	}, rand.New(rand.NewPCG(1, 1))
+	}
+	rng := rand.New(rand.NewPCG(1, 1))
 	for range 60 {
 		w.step(c, rng)
 	}
@@ -172,7 +173,7 @@ func TestWorkloadsFindLies(t *testing.T) {
 		for _, lie := range []string{"", "loses", "repeats", "forgets"} {
 			// A lock is asked nothing, an element that is inserted twice is there once, and
 			// a transfer that is made twice leaves the sum as it was.
-			blind := name == "lock" && lie != "" && lie != "loses" || (name == "set" || name == "bank") && lie == "repeats"
+			blind := (name == "lock" && lie != "" && lie != "loses") || ((name == "set" || name == "bank") && lie == "repeats")
 			t.Run(fmt.Sprintf("%s/%s", name, lie), func(t *testing.T) {
 				if blind {
 					t.Skip("it promises nothing about this")

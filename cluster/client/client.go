@@ -175,7 +175,8 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	}
 	// The scenarios of a chaos run name their callers. Only the nodes of such a run accept that.
 	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok {
-		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
+		call.Caller = as.GetCaller()
+		call.Claims = as.GetClaims()
 	}
 	if inv.Together != nil {
 		if err := inv.AcceptTogether(); err != nil {
@@ -196,7 +197,8 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 				Message: fmt.Sprintf("the idempotency key has %d bytes, the limit is %d", len(key), idempotencyKeyMax),
 			}
 		}
-		call.Request, call.IdempotencyKey = wire.KeyRequestID(call.GetKind(), call.GetKey(), key), true
+		call.Request = wire.KeyRequestID(call.GetKind(), call.GetKey(), key)
+		call.IdempotencyKey = true
 		call.KeyAlias = wire.KeyAlias(call.GetKind(), call.GetKey(), key)
 	}
 	reply, err := c.run(ctx, call)

@@ -145,7 +145,8 @@ func TestClientSurvivesNodes(t *testing.T) {
 	close(stop)
 	running.Wait()
 	for key := range keys {
-		if got, want := valueOf(t, c, fmt.Sprint(key)), acked[key].Load(); got != want {
+		got := valueOf(t, c, fmt.Sprint(key))
+		if want := acked[key].Load(); got != want {
 			t.Errorf("counter %d is %d, and %d were acknowledged", key, got, want)
 		}
 	}

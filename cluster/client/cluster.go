@@ -94,7 +94,7 @@ func (c *Client) learnRoute(from *peer, route *messages.Route) {
 		}
 		believed := (*masters)[p].Load()
 		changed := before == nil || p >= len(before.GetMasters()) || before.GetMasters()[p] != node
-		if changed && before != nil || believed == nil || !believed.up() {
+		if (changed && before != nil) || believed == nil || !believed.up() {
 			c.learnMaster(uint64(p), node)
 		}
 	}
@@ -128,7 +128,8 @@ func (c *Client) learnMembers(from *peer, route *messages.Route) {
 
 // learnMemberLocked ensures that a member has a peer at its address.
 func (c *Client) learnMemberLocked(m *messages.Member) {
-	id, address := m.GetNodeId(), m.GetApiAddress()
+	id := m.GetNodeId()
+	address := m.GetApiAddress()
 	if known := c.byNode[id]; known != nil {
 		if known.address == address || known.seed || known.up() {
 			return
@@ -177,7 +178,8 @@ func (c *Client) choose(op *operation) *peer {
 	first := int(op.partition) + op.attempts
 	masters := c.masters.Load()
 	if op.call.GetMaxLagMs() > 0 {
-		first, masters = int(c.next.Add(1)), nil // any node may have a replica
+		first = int(c.next.Add(1))
+		masters = nil // any node may have a replica
 		if p := c.chooseNear(first, op.avoid); p != nil {
 			return p
 		}
@@ -219,7 +221,7 @@ func (c *Client) sawIndex(partition, index, minIndex uint64) {
 	for newest := &(*seen)[partition]; ; {
 		old := newest.Load()
 		wentBack := index != 0 && index < minIndex && old == minIndex
-		if index <= old && !wentBack || newest.CompareAndSwap(old, index) {
+		if (index <= old && !wentBack) || newest.CompareAndSwap(old, index) {
 			return
 		}
 	}

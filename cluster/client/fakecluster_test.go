@@ -205,7 +205,9 @@ func (w *fakeCluster) run(n *fakeNode, c *messages.Call) *messages.Reply {
 			w.violated("sequence %d is below its low-water mark %d", id.GetSequence(), id.GetLowWater())
 		}
 		if old := session.answers[id.GetSequence()]; old != nil {
-			r.Code, r.Payload, r.Replayed = old.GetCode(), old.GetPayload(), true
+			r.Code = old.GetCode()
+			r.Payload = old.GetPayload()
+			r.Replayed = true
 			return r
 		}
 		if id.GetSequence() < session.low {

@@ -77,7 +77,7 @@ func (f *inflight) takeOverdue(now int64) []*operation {
 	var late []*operation
 	for at := range f.slots {
 		s := &f.slots[at]
-		if s.op == nil || s.due > now && s.op.deadline > now && !s.op.finished.Load() {
+		if s.op == nil || (s.due > now && s.op.deadline > now && !s.op.finished.Load()) {
 			continue
 		}
 		late = append(late, s.op)

@@ -279,7 +279,7 @@ func (l *link) sweep(now int64) []*operation {
 	case pinged != 0 && time.Duration(now-pinged) > suspectAfter && !l.suspect.Load() && l.peer.client.hasAlternative(l.peer):
 		l.suspect.Store(true)
 		late = append(late, l.inflight.takeAll()...)
-	case pinged == 0 && (waiting && silent > pingAfter || silent > pingIdle):
+	case pinged == 0 && ((waiting && silent > pingAfter) || silent > pingIdle):
 		l.pinged = now
 		l.ping()
 	}

@@ -75,7 +75,7 @@ func (p *peer) up() bool { return p.local != nil || p.link.Load() != nil }
 // healthy reports whether a call is likely to get an answer.
 func (p *peer) healthy() bool {
 	l := p.link.Load()
-	return p.local != nil || l != nil && !l.suspect.Load()
+	return p.local != nil || (l != nil && !l.suspect.Load())
 }
 
 // lastError returns why the peer is not connected.

@@ -32,7 +32,7 @@ func (c *Client) expire(op *operation, reason string) {
 		return
 	}
 	r := &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Partition: op.knownPartition()}
-	notRun := op.call.GetQuery() || !op.sent.Load() && !op.unsure.Load()
+	notRun := op.call.GetQuery() || (!op.sent.Load() && !op.unsure.Load())
 	if notRun {
 		op.settled.Store(true)
 	} else {
@@ -44,7 +44,10 @@ func (c *Client) expire(op *operation, reason string) {
 	}
 	r.Message = op.expiryMessage(reason, notRun)
 	if last := op.refusal.Load(); last != nil {
-		r.Missing, r.MasterNode, r.RetryAfterMs, r.Term = last.GetMissing(), last.GetMasterNode(), last.GetRetryAfterMs(), last.GetTerm()
+		r.Missing = last.GetMissing()
+		r.MasterNode = last.GetMasterNode()
+		r.RetryAfterMs = last.GetRetryAfterMs()
+		r.Term = last.GetTerm()
 	}
 	op.done(r)
 }

@@ -64,7 +64,8 @@ func (a *testActor) run(m *actors.Method, payload []byte) (outcome []byte, sideE
 			outcome, sideEffect = []byte("panic"), ""
 		}
 	}()
-	a.now, a.seed = a.now.Add(time.Duration(a.seed)*time.Second), a.seed*3
+	a.now = a.now.Add(time.Duration(a.seed) * time.Second)
+	a.seed = a.seed * 3
 	id := actors.ActorID{Kind: a.behavior.Kind(), Key: "test"}
 	activation, err := a.behavior.Activate(id, actors.Stored{State: a.state.State, Version: a.behavior.Version()}, a.state)
 	if err != nil {

@@ -44,7 +44,7 @@ func TestNotCheckable(t *testing.T) {
 		}, takes)},
 	} {
 		got := NotCheckable(test.behavior, 1)
-		if test.want == "" && got != "" || !strings.Contains(got, test.want) {
+		if (test.want == "" && got != "") || !strings.Contains(got, test.want) {
 			t.Errorf("a behavior that %s: %q; want %q in it", test.name, got, test.want)
 		}
 	}

@@ -154,7 +154,7 @@ func (v Verdict) Draw(path string) error {
 func operations(ops []*Op) []porcupine.Operation {
 	history := make([]porcupine.Operation, 0, len(ops))
 	for _, op := range ops {
-		if op.Outcome == Refused || op.Outcome == Unknown && op.Method.Query {
+		if op.Outcome == Refused || (op.Outcome == Unknown && op.Method.Query) {
 			continue
 		}
 		history = append(history, porcupine.Operation{ClientId: op.Client, Input: op, Output: op, Call: op.Call, Return: op.Return})
@@ -207,7 +207,8 @@ func (op *Op) Matches(s Step) bool {
 
 // equalReplies compares replies that may be encoded differently.
 func equalReplies(m *actors.Method, a, b []byte) bool {
-	x, y := m.Reply.New().Interface(), m.Reply.New().Interface()
+	x := m.Reply.New().Interface()
+	y := m.Reply.New().Interface()
 	return proto.Unmarshal(a, x) == nil && proto.Unmarshal(b, y) == nil && proto.Equal(x, y)
 }
 

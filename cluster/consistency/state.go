@@ -138,7 +138,7 @@ func (s *ActorState) Scan(bucket string, from, to []byte, reverse bool, visit fu
 	var found []bucketEntry
 	if s.buckets != nil {
 		s.buckets.AscendGreaterOrEqual(bucketEntry{bucket: bucket, key: from}, func(e bucketEntry) bool {
-			if e.bucket != bucket || len(to) > 0 && bytes.Compare(e.key, to) >= 0 {
+			if e.bucket != bucket || (len(to) > 0 && bytes.Compare(e.key, to) >= 0) {
 				return false
 			}
 			found = append(found, e)
@@ -313,10 +313,12 @@ func withoutTimes(changes []*messages.TimerChange) []*messages.TimerChange {
 func (op *Op) Input() actors.Input {
 	in := actors.Input{Method: op.Method, Payload: op.Payload, Now: time.Unix(0, op.CallTime), Caller: op.Caller, Claims: op.Claims}
 	if d := op.Cause.GetDelivery(); d != nil {
-		in.From, in.CorrelationID = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}, d.GetCorrelationId()
+		in.From = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
+		in.CorrelationID = d.GetCorrelationId()
 	}
 	if f := op.Cause.GetFired(); f != nil {
-		in.Fired, in.Now = &messages.Fired{Name: f.GetName(), Due: timerDue}, time.Unix(0, timerDue)
+		in.Fired = &messages.Fired{Name: f.GetName(), Due: timerDue}
+		in.Now = time.Unix(0, timerDue)
 	}
 	return in
 }

@@ -108,12 +108,14 @@ func (m *Method) Answer(rejection *messages.Rejection) {
 
 // Fail counts an error.
 func (m *Method) Fail(text string) {
-	m.Ran, m.Failed, m.Error = m.Ran+1, m.Failed+1, cmp.Or(m.Error, text)
+	m.Ran, m.Failed = m.Ran+1, m.Failed+1
+	m.Error = cmp.Or(m.Error, text)
 }
 
 // Panic counts a panic.
 func (m *Method) Panic(text string) {
-	m.Ran, m.Panicked, m.Error = m.Ran+1, m.Panicked+1, cmp.Or(m.Error, text)
+	m.Ran, m.Panicked = m.Ran+1, m.Panicked+1
+	m.Error = cmp.Or(m.Error, text)
 }
 
 // Add adds the counts of another report, which may be nil.

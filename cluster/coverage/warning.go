@@ -105,7 +105,8 @@ func (r *Report) decide() {
 		r.Warnings = map[string]int{}
 	}
 	for _, text := range sorted(holding) {
-		r.Warnings[text], r.WarningDetails = holding[text].Count, append(r.WarningDetails, holding[text])
+		r.Warnings[text] = holding[text].Count
+		r.WarningDetails = append(r.WarningDetails, holding[text])
 	}
 }
 

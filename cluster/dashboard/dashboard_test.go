@@ -87,7 +87,8 @@ func TestPageBelowAPathPrefix(t *testing.T) {
 		{"/", "//other.example", "./"},
 		{"/", `/a"b`, "./"},
 	} {
-		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, test.path, nil), httptest.NewRecorder()
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, test.path, nil)
+		w := httptest.NewRecorder()
 		r.Header.Set("X-Forwarded-Prefix", test.prefix)
 		dashboard.Handler(nil, nil).ServeHTTP(w, r)
 		for _, want := range []string{`src="` + test.want + "assets/", `href="` + test.want + "assets/", `href="` + test.want + `"`} {

@@ -72,7 +72,8 @@ func poll(ctx context.Context, done func(context.Context) bool) bool {
 
 // gather calls f for 0 to n-1 concurrently.
 func gather[T any](n int, f func(i int) (T, error)) ([]T, []error) {
-	results, errs := make([]T, n), make([]error, n)
+	results := make([]T, n)
+	errs := make([]error, n)
 	var all sync.WaitGroup
 	for i := range n {
 		all.Go(func() { results[i], errs[i] = f(i) })

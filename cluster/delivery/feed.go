@@ -68,7 +68,8 @@ func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBat
 	for i, c := range batch.GetChanges() {
 		data := types.change(batch, c)
 		if i == 0 {
-			data.Previous, data.PreviousCheckpoint = batch.GetFrom().GetVersion(), batch.GetPreviousCheckpoint()
+			data.Previous = batch.GetFrom().GetVersion()
+			data.PreviousCheckpoint = batch.GetPreviousCheckpoint()
 		}
 		if i == len(events)-1 {
 			data.Checkpoint = batch.GetCheckpoint()
@@ -124,7 +125,9 @@ func (t valueTypes) change(batch *messages.ChangeBatch, c *messages.Change) *web
 		data.Value, data.Binary = t.value(c)
 	case webhook.CopyEnded:
 		first, last := hashesOf(batch.GetPartition(), uint64(batch.GetPartitions()))
-		data.FirstHash, data.LastHash, data.Since = hashText(first), hashText(last), protocol.ChangeVersion(batch.GetTo().GetEpoch(), 0, 0)
+		data.FirstHash = hashText(first)
+		data.LastHash = hashText(last)
+		data.Since = protocol.ChangeVersion(batch.GetTo().GetEpoch(), 0, 0)
 	}
 	return data
 }

@@ -30,7 +30,8 @@ func schemaOfFile(t *testing.T, text string) uint64 {
 	if err != nil {
 		t.Fatal(err)
 	}
-	state, line := file.Messages().Get(0), file.Messages().Get(1)
+	state := file.Messages().Get(0)
+	line := file.Messages().Get(1)
 	return valueTypes{"": dynamicpb.NewMessageType(state), "lines": dynamicpb.NewMessageType(line)}.schema()
 }
 

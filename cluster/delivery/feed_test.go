@@ -14,7 +14,7 @@ func TestHashesOfPartitions(t *testing.T) {
 			first, last := hashesOf(p, count)
 			ofFirst, _ := bits.Mul64(first, count)
 			ofLast, _ := bits.Mul64(last, count)
-			if first != next || ofFirst+1 != p || ofLast+1 != p || p == count && last != math.MaxUint64 {
+			if first != next || ofFirst+1 != p || ofLast+1 != p || (p == count && last != math.MaxUint64) {
 				t.Fatalf("partition %d of %d has the hashes %x to %x", p, count, first, last)
 			}
 			next = last + 1

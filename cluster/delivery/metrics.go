@@ -70,7 +70,8 @@ func (s *Service) Collect(ch chan<- prometheus.Metric) {
 	sums := map[series]uint64{}
 	s.run(func() {
 		s.deliverer.Cursors(func(c *messages.SubscriptionCursor) {
-			name, stopped, stalled := c.GetSubscription().GetName(), uint64(0), uint64(0)
+			name := c.GetSubscription().GetName()
+			stopped, stalled := uint64(0), uint64(0)
 			if s.definition(c.GetSubscription()).Paused {
 				stopped = 1
 			} else if subscription.Full(c) {

@@ -60,7 +60,7 @@ func send(ctx context.Context, transport http.RoundTripper, to *messages.Subscri
 		return &subscription.EndpointError{
 			Message: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))) + reasonOf(response), RetryAfter: wait,
 			Overloaded:  status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout,
-			RateLimited: status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable && wait > 0,
+			RateLimited: status == http.StatusTooManyRequests || (status == http.StatusServiceUnavailable && wait > 0),
 			Gone:        status == http.StatusGone,
 		}
 	}
@@ -97,7 +97,8 @@ func cloudEvent(e *messages.OutboundEvent) *webhook.Event {
 		out.Data = api.EventJSON(row)
 	}
 	if out.Data == nil {
-		out.DataContentType, out.Binary = "application/protobuf", row.GetPayload()
+		out.DataContentType = "application/protobuf"
+		out.Binary = row.GetPayload()
 	}
 	return out
 }

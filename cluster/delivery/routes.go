@@ -119,7 +119,7 @@ func checkLevel(table *messages.Table) error {
 func parseURL(text string) (string, error) {
 	u, err := url.Parse(strings.TrimSpace(text))
 	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
 		return "", invalid("the URL must have the form http://host/path or https://host/path")
 	case u.User != nil:
 		return "", invalid("the URL has a user name or password; remove it, and verify the signature instead")
@@ -164,7 +164,8 @@ func (s *Service) create(ctx context.Context, r *request) (any, error) {
 	if err := r.decode(&m); err != nil {
 		return nil, err
 	}
-	kind, from := normal(m.Kind), cmp.Or(normal(m.From), "now")
+	kind := normal(m.Kind)
+	from := cmp.Or(normal(m.From), "now")
 	address, badURL := parseURL(m.URL)
 	secret, generated, badSecret := secretOf(m.Secret)
 	if err := cmp.Or(s.checkKind(kind), badURL, badSecret); err != nil {

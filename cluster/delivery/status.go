@@ -26,7 +26,8 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 	if hasQuery {
 		address += "?..."
 	}
-	own, all := m.GetClusterId() != s.engine.Route().GetClusterId(), protocol.IsPaused(s.engine.Table(), protocol.PauseSubscriptions)
+	own := m.GetClusterId() != s.engine.Route().GetClusterId()
+	all := protocol.IsPaused(s.engine.Table(), protocol.PauseSubscriptions)
 	return Definition{
 		Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: own || all, Gone: own && m.GetGone(), AllPaused: all,
 		Changes: m.GetChanges(), BacklogBytesMax: m.GetBacklogBytes(),
@@ -76,7 +77,8 @@ type progress struct {
 }
 
 func (s *Service) progress(ctx context.Context, m *messages.Subscription, partition uint64, withEvents bool) (p progress, err error) {
-	calls, key := caller{s.engine}, ring.CursorKey(partition, m.GetName())
+	calls := caller{s.engine}
+	key := ring.CursorKey(partition, m.GetName())
 	c, err := subscription.Progress.Call(ctx, calls, key, &emptypb.Empty{})
 	if err != nil || c.GetSubscription().GetId() != m.GetId() {
 		return p, err // a new subscription may not have arrived yet
@@ -94,7 +96,8 @@ func (s *Service) progress(ctx context.Context, m *messages.Subscription, partit
 	if next.GetGap() && (subscription.Full(c) || s.definition(m).Paused) {
 		c.Gaps++
 	}
-	p.cursor, p.unread = c, next.GetEvents()
+	p.cursor = c
+	p.unread = next.GetEvents()
 	if _, failing := subscription.Count(c); withEvents || failing > 0 {
 		p.undelivered, err = subscription.Undelivered.Call(ctx, calls, key, &emptypb.Empty{})
 	}
@@ -150,7 +153,8 @@ func (s *Status) add(c *messages.SubscriptionCursor) {
 	s.Skipped += c.GetSkipped()
 	s.Gaps += c.GetGaps()
 	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(s.LastGap) {
-		s.LastGap, s.LastGapCause = at, c.GetGapCause()
+		s.LastGap = at
+		s.LastGapCause = c.GetGapCause()
 	}
 }
 
@@ -176,7 +180,8 @@ func undelivered(events []*messages.UndeliveredEvent) []Undelivered {
 	})
 	var failing, skipped []Undelivered
 	for _, u := range events {
-		row, q := u.GetEvent().GetEvent(), u.GetQueue()
+		row := u.GetEvent().GetEvent()
+		q := u.GetQueue()
 		v := Undelivered{
 			ID: u.GetEvent().GetId(), Key: row.GetKey(), Type: row.GetType(), Time: timeOf(row.GetTime()),
 			Skipped: u.GetSkipped(), Attempts: q.GetAttempts(), Error: q.GetError(),
@@ -185,7 +190,8 @@ func undelivered(events []*messages.UndeliveredEvent) []Undelivered {
 			skipped = append(skipped, v)
 			continue
 		}
-		v.NextAttempt, v.Blocked = timeOf(q.GetDue()), q.GetLength()-1
+		v.NextAttempt = timeOf(q.GetDue())
+		v.Blocked = q.GetLength() - 1
 		failing = append(failing, v)
 	}
 	return slices.Concat(failing, skipped)[:min(len(events), shownEventsMax)]

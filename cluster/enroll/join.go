@@ -123,7 +123,7 @@ func Join(ctx context.Context, t *Token, o Options) (*Joined, error) {
 
 func (r *joinResponse) store(dir string, key []byte) error {
 	for name, text := range map[string]string{certs.CAFile: r.CA, "gossip.key": r.GossipKeys, "access.yaml": r.Access} {
-		if _, err := os.Stat(filepath.Join(dir, name)); text == "" || name == "access.yaml" && err == nil {
+		if _, err := os.Stat(filepath.Join(dir, name)); text == "" || (name == "access.yaml" && err == nil) {
 			continue // a node that renews its certificate may have edits that the others lack
 		}
 		if err := files.Replace(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

@@ -242,7 +242,7 @@ func (s *Server) revoked(cert *x509.Certificate) bool {
 // authenticate another. A node that lost its disk returns under its old name.
 func nameFree(members []MemberInfo, name, earlier string) error {
 	for _, m := range members {
-		if strings.EqualFold(m.Name, name) && m.Running && name != earlier || m.NodeID == name {
+		if (strings.EqualFold(m.Name, name) && m.Running && name != earlier) || m.NodeID == name {
 			return failure(http.StatusConflict, "conflict", "%s is the name of a running member; choose another --name", name)
 		}
 	}
@@ -280,7 +280,7 @@ func hostsOf(ctx context.Context, members []MemberInfo, name string, hosts []str
 		other := slices.ContainsFunc(members, func(m MemberInfo) bool {
 			at, _, _ := net.SplitHostPort(m.Address)
 			return m.Name != name && (strings.EqualFold(m.Name, host) || m.NodeID == host ||
-				m.Running && strings.EqualFold(at, host) && !onMachine(ctx, at, from))
+				(m.Running && strings.EqualFold(at, host) && !onMachine(ctx, at, from)))
 		})
 		if !other && !strings.Contains(host, "*") {
 			allowed = append(allowed, host)

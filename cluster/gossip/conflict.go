@@ -44,7 +44,7 @@ func (g *Gossip) resolveConflicts() {
 				ErrNameTaken, m.Name, m.NodeID, m.GossipAddress, self.NodeID))
 	}
 	for _, m := range doubts {
-		older := m.Boot > self.Boot || m.Boot == self.Boot && yields(&self, &m)
+		older := m.Boot > self.Boot || (m.Boot == self.Boot && yields(&self, &m))
 		g.resolveConflict(&m, older, copiedError(&m, &self))
 	}
 }

@@ -48,7 +48,8 @@ func TestNameTakenBothNew(t *testing.T) {
 // A replacement uses the name of a node that has just died, while gossip still reports
 // that node as alive.
 func TestNameOfDeadNodeIsFree(t *testing.T) {
-	n1, n2 := startNode(t, "n1"), startNode(t, "n2")
+	n1 := startNode(t, "n1")
+	n2 := startNode(t, "n2")
 	n1.Join(n2.Address())
 	n2.awaitKind(t, Joined, "n1")
 	n1.Close()

@@ -25,7 +25,9 @@ func (d *directory) alive(r record) Event {
 	if r.NodeID == d.self.NodeID {
 		return Event{}
 	}
-	r.State, r.Since, r.Self = Alive, d.now(), false
+	r.State = Alive
+	r.Since = d.now()
+	r.Self = false
 	before := d.members[r.NodeID]
 	switch {
 	case before == nil || r.Boot > before.Boot:
@@ -50,7 +52,8 @@ func (d *directory) gone(r record) Event {
 	if m == nil || m.Boot != r.Boot || m.State != Alive {
 		return Event{}
 	}
-	m.State, m.Since = Failed, d.now()
+	m.Since = d.now()
+	m.State = Failed
 	kind := MemberFailed
 	if m.leaving || r.leaving {
 		m.State, kind = Left, MemberLeft

@@ -141,7 +141,8 @@ func (g *Gossip) create(logger *log.Logger) error {
 
 // self returns this node's own record.
 func (g *Gossip) self(address string) record {
-	m, now := g.config.Meta, time.Now()
+	m := g.config.Meta
+	now := time.Now()
 	return record{Member: Member{
 		NodeID: g.config.NodeID, Name: g.config.Name, Boot: g.config.Boot, ClusterID: g.config.ClusterID(),
 		APIAddress: m.APIAddress, PeerAddress: m.PeerAddress, GossipAddress: address,
@@ -203,7 +204,8 @@ func (g *Gossip) announce(leaving bool, timeout time.Duration) error {
 	}
 	g.mu.Lock()
 	self := g.directory.self
-	self.ClusterID, self.leaving = g.config.ClusterID(), leaving
+	self.ClusterID = g.config.ClusterID()
+	self.leaving = leaving
 	meta, err := encodeMeta(self)
 	if err == nil {
 		g.directory.self = self

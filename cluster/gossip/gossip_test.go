@@ -53,7 +53,8 @@ func TestNodesFindEachOther(t *testing.T) {
 }
 
 func TestJoinInAnyOrder(t *testing.T) {
-	a, b := freeAddress(t), freeAddress(t)
+	a := freeAddress(t)
+	b := freeAddress(t)
 	c1, n1 := newConfig("n1", a, b)
 	c1.Bind = a
 	n1.start(t, c1)
@@ -161,7 +162,8 @@ func TestUpdateMetaReachesOthers(t *testing.T) {
 }
 
 func TestJoinAtRunTime(t *testing.T) {
-	n1, n2 := startNode(t, "n1"), startNode(t, "n2")
+	n1 := startNode(t, "n1")
+	n2 := startNode(t, "n2")
 	if err := n2.Join("nonsense"); err == nil {
 		t.Error("an address without a port was accepted")
 	}

@@ -10,7 +10,8 @@ import (
 )
 
 func TestKeyFile(t *testing.T) {
-	a, b := NewKey(), bytes.Repeat([]byte{0xab}, 16)
+	a := NewKey()
+	b := bytes.Repeat([]byte{0xab}, 16)
 	for name, text := range map[string]string{
 		"written by us":     string(FormatKeys([][]byte{a, b})),
 		"hex, CRLF, spaces": "# keys\r\n\r\n  " + hex.EncodeToString(a) + " \r\n" + strings.ToUpper(hex.EncodeToString(b)) + "\r\n",
@@ -31,7 +32,7 @@ func TestKeyFile(t *testing.T) {
 		hex.EncodeToString(a[:20]):              false,
 		"":                                      false, "secret": false,
 	} {
-		if got, err := DecodeKey(text); (err == nil) != ok || ok && !bytes.HasPrefix(a, got) {
+		if got, err := DecodeKey(text); (err == nil) != ok || (ok && !bytes.HasPrefix(a, got)) {
 			t.Errorf("%q: %x, %v", text, got, err)
 		}
 	}

@@ -81,7 +81,7 @@ func (g *Gossip) apply(n notice) Event {
 	switch n.kind {
 	case noticeAlive:
 		r := n.record
-		if r.NodeID == self.NodeID && (r.Boot > self.Boot || r.Boot == self.Boot && !r.Started.Equal(self.Started)) {
+		if r.NodeID == self.NodeID && (r.Boot > self.Boot || (r.Boot == self.Boot && !r.Started.Equal(self.Started))) {
 			g.suspectDuplicate(r.Member)
 		}
 		if r.Name == self.Name && r.NodeID != self.NodeID {

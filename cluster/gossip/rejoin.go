@@ -110,7 +110,7 @@ func needed(found []string, here map[string]bool) []string {
 	v4 := func(address string) bool { return !strings.HasPrefix(address, "[") }
 	at := slices.IndexFunc(found, func(a string) bool { return here[a] })
 	return slices.DeleteFunc(slices.Clone(found), func(a string) bool {
-		return here[a] || at >= 0 && v4(a) != v4(found[at])
+		return here[a] || (at >= 0 && v4(a) != v4(found[at]))
 	})
 }
 
@@ -206,7 +206,7 @@ func (g *Gossip) note(address string, err error) {
 		g.problems[address] = err
 	}
 	g.mu.Unlock()
-	if err == nil || g.ctx.Err() != nil || before != nil && before.Error() == err.Error() {
+	if err == nil || g.ctx.Err() != nil || (before != nil && before.Error() == err.Error()) {
 		return
 	}
 	if errors.Is(err, ErrKeyMismatch) || errors.Is(err, ErrOtherCluster) || errors.Is(err, ErrNodeIDTaken) {

@@ -43,7 +43,9 @@ func TestOneNameForAllNodes(t *testing.T) {
 		c.Bind, c.Boot, c.lookUpHost = ip+":"+port, boot, dns.lookUp
 		return n.start(t, c)
 	}
-	n1, n2, n3 := start("n1", "127.0.0.2", 1), start("n2", "127.0.0.3", 1), start("n3", "127.0.0.4", 1)
+	n1 := start("n1", "127.0.0.2", 1)
+	n2 := start("n2", "127.0.0.3", 1)
+	n3 := start("n3", "127.0.0.4", 1)
 	until(t, "the name is reported as unknown", func() bool { return len(n1.Problems()) == 1 })
 	// A node that finds only itself must continue to look for the others.
 	dns.set("ring.example", "127.0.0.2")

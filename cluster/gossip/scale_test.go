@@ -58,7 +58,8 @@ func TestScale(t *testing.T) {
 	// The traffic of an idle node must not grow with the cluster, except for the full
 	// synchronization: its interval grows logarithmically, and its size linearly.
 	for i := 1; i < len(all); i++ {
-		was, is := all[i-1].perNode(all[i-1].idle.packets), all[i].perNode(all[i].idle.packets)
+		was := all[i-1].perNode(all[i-1].idle.packets)
+		is := all[i].perNode(all[i].idle.packets)
 		if is > 1.3*was+0.5 {
 			t.Errorf("each of %d idle nodes sends %.1f packets per second, each of %d nodes %.1f", all[i].nodes, is, all[i-1].nodes, was)
 		}
@@ -101,7 +102,8 @@ func (f *figures) formAll(c *simCluster) {
 }
 
 func (f *figures) one(c *simCluster, what string, cost *traffic) time.Duration {
-	began, sent := time.Now(), c.fabric.sent()
+	began := time.Now()
+	sent := c.fabric.sent()
 	here := len(c.nodes)
 	c.watcher.expect(Joined, 2*here)
 	c.start(c.nodes[here/2].Address())
@@ -140,7 +142,8 @@ func (f *figures) dieOne(c *simCluster) {
 func (f *figures) joinAtOnce(c *simCluster) {
 	here := len(c.nodes)
 	f.joiners = min(here, 100)
-	began, sent := time.Now(), c.fabric.sent()
+	began := time.Now()
+	sent := c.fabric.sent()
 	c.watcher.expect(Joined, 2*here*f.joiners+f.joiners*(f.joiners-1))
 	for i := range f.joiners {
 		c.start(c.nodes[i%here].Address())

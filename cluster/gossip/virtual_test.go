@@ -151,7 +151,8 @@ type watcher struct {
 func (w *watcher) expect(kind EventKind, count int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.kind, w.count, w.left, w.done = kind, count, count, make(chan struct{})
+	w.kind, w.count, w.left = kind, count, count
+	w.done = make(chan struct{})
 }
 
 func (w *watcher) markAnnounced(e Event) {
@@ -224,7 +225,8 @@ func (c *simCluster) start(join ...string) *Gossip {
 	}
 	g.running.Go(g.dispatch)
 	g.running.Go(g.searchMembers)
-	c.nodes, c.ends = append(c.nodes, g), append(c.ends, e)
+	c.nodes = append(c.nodes, g)
+	c.ends = append(c.ends, e)
 	return g
 }
 

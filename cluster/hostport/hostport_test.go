@@ -40,7 +40,7 @@ func TestList(t *testing.T) {
 		if diff := cmp.Diff(test.want, got); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", test.texts, diff)
 		}
-		if (err == nil) != (test.fails == "") || err != nil && !strings.Contains(err.Error(), test.fails) {
+		if (err == nil) != (test.fails == "") || (err != nil && !strings.Contains(err.Error(), test.fails)) {
 			t.Errorf("%q: error %v, want one with %q", test.texts, err, test.fails)
 		}
 	}

@@ -70,8 +70,10 @@ func (c *testCluster) refused(change string, m *Request, want string) {
 }
 
 func TestRotation(t *testing.T) {
-	oldKey, newKey := gossip.NewKey(), gossip.NewKey()
-	oldID, newID := gossip.KeyID(oldKey), gossip.KeyID(newKey)
+	oldKey := gossip.NewKey()
+	newKey := gossip.NewKey()
+	oldID := gossip.KeyID(oldKey)
+	newID := gossip.KeyID(newKey)
 	c := newCluster(t, 3, oldKey)
 
 	c.refused(Use, &Request{Key: newID}, "no member has key "+newID)
@@ -110,7 +112,8 @@ func TestRotation(t *testing.T) {
 }
 
 func TestNodeFollowsItsFile(t *testing.T) {
-	a, b := gossip.NewKey(), gossip.NewKey()
+	a := gossip.NewKey()
+	b := gossip.NewKey()
 	n := newCluster(t, 1, a).nodes[0]
 	write := func(text string) {
 		if err := os.WriteFile(n.file, []byte(text), 0o600); err != nil {
@@ -130,7 +133,7 @@ func TestNodeFollowsItsFile(t *testing.T) {
 	} {
 		write(step.text)
 		changed, err := n.Reload()
-		if changed != step.changed || (err == nil) != (step.problem == "") || err != nil && !strings.Contains(err.Error(), step.problem) {
+		if changed != step.changed || (err == nil) != (step.problem == "") || (err != nil && !strings.Contains(err.Error(), step.problem)) {
 			t.Errorf("%s: changed %t, %v", step.about, changed, err)
 		}
 		if n.IDs()[0] != gossip.KeyID(step.encrypts) {

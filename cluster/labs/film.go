@@ -32,7 +32,8 @@ func (s *stage) film(c *sim.Client) {
 			Time: p.Time, CallsPerSec: float64(s.served()-served) * perSecond, FailedPerSec: float64(f-failed) * perSecond,
 			Waiting: int64(s.blocked()), OK: uint64(s.served()), Failed: uint64(f),
 		}
-		served, failed = s.served(), f
+		served = s.served()
+		failed = f
 		s.recording.Frames = append(s.recording.Frames, Frame{At: s.w.Now(), Snapshot: p})
 		c.Sleep(frameTime)
 	}

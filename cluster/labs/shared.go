@@ -27,7 +27,8 @@ func linearizability(s *stage) {
 	s.verdict(checker, ops)
 
 	s.say("now an actor counts: its master runs one command after the other")
-	begin, done := len(s.w.History().Ops()), 0
+	begin := len(s.w.History().Ops())
+	done := 0
 	for node := range 3 {
 		s.w.Go(func(c *sim.Client) {
 			c.Typical()

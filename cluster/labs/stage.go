@@ -160,7 +160,8 @@ func (s *stage) stored() (sum int64) {
 func (s *stage) close() {
 	s.over = true
 	s.until(func() bool { return !slices.ContainsFunc(s.clients, func(g *labClient) bool { return g.since > 0 }) })
-	served, stored := s.served(), s.stored()
+	served := s.served()
+	stored := s.stored()
 	verdict := "nothing is lost, and nothing was done twice"
 	if served != stored {
 		verdict = "they differ"

@@ -36,7 +36,9 @@ func (o *Operator) programs(ctx context.Context, t *topology) (distinct []*messa
 	for i, answer := range answers {
 		at := slices.IndexFunc(distinct, func(p *messages.ProgramDescription) bool { return proto.Equal(p, answer) })
 		if at < 0 {
-			at, distinct, nodes = len(distinct), append(distinct, answer), append(nodes, nil)
+			at = len(distinct)
+			distinct = append(distinct, answer)
+			nodes = append(nodes, nil)
 		}
 		nodes[at] = append(nodes[at], members[i].Name)
 	}

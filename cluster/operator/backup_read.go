@@ -48,7 +48,8 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 					return
 				}
 				mu.Lock()
-				m.Files[p], m.Skipped = r.file, append(m.Skipped, r.skipped...)
+				m.Files[p] = r.file
+				m.Skipped = append(m.Skipped, r.skipped...)
 				for _, k := range r.applied.GetKinds() {
 					kinds[k.GetKind()] = max(kinds[k.GetKind()], k.GetVersion())
 				}
@@ -153,7 +154,8 @@ func (r *partitionReader) copy(ctx context.Context, in *bufio.Reader, out *backu
 		if err != nil {
 			return err
 		}
-		r.skipped, c.Skipped = append(r.skipped, c.GetSkipped()...), nil
+		r.skipped = append(r.skipped, c.GetSkipped()...)
+		c.Skipped = nil
 		if err := out.Add(c); err != nil {
 			return err
 		}

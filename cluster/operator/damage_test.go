@@ -39,7 +39,8 @@ func TestDamageShowsInTheVerdict(t *testing.T) {
 		"actor delete": {Unrepaired: 1, Lost: 1}, "one node at a time": {NodeRecords: true},
 	} {
 		d.Count, d.Groups, d.Examples = 1, []uint64{1}, []string{"the state of cart/7"}
-		own, reported := threeNodes(), threeNodes()
+		own := threeNodes()
+		reported := threeNodes()
 		own["n3"].Damage, reported["n1"].Health.Members[2].Damage = &d, &d
 		for _, v := range []*apitypes.Verdict{&Merge(own["n1"], own).Verdict, Judge(reported["n1"])} {
 			all := fmt.Sprint(v.Reasons, v.Fixes)

@@ -19,7 +19,8 @@ func mergeLocked(views map[string]*apitypes.Status) *apitypes.LockedActors {
 	all := &apitypes.LockedActors{}
 	for _, v := range views {
 		if l := v.Locked; l != nil {
-			all.Count, all.Oldest = all.Count+l.Count, append(all.Oldest, l.Oldest...)
+			all.Count += l.Count
+			all.Oldest = append(all.Oldest, l.Oldest...)
 		}
 	}
 	if all.Count == 0 {
@@ -53,7 +54,8 @@ func (c *ClusterStatus) lockedAlerts(lost []uint64) []apitypes.Alert {
 			causes[p] = true
 		}
 	}
-	awaited, cause := slices.Sorted(maps.Keys(causes)), ""
+	awaited := slices.Sorted(maps.Keys(causes))
+	cause := ""
 	if len(awaited) > 0 {
 		cause = " that wait for " + ring.Ranges(awaited)
 	}

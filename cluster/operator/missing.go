@@ -45,7 +45,7 @@ func (c *ClusterStatus) findMissing(want int) []Missing {
 		p := &c.Partitions[i]
 		live := p.live()
 		// The system partition is listed only if no other one lacks replicas.
-		if live >= want || p.ID == 0 && c.FullyReplicated < c.PartitionCount {
+		if live >= want || (p.ID == 0 && c.FullyReplicated < c.PartitionCount) {
 			continue
 		}
 		var nodes []string

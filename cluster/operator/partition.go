@@ -101,8 +101,10 @@ func (p *Partition) add(r Replica, view *apitypes.Status, up bool) {
 	r.Role, r.Commit, r.Failure = own.Role, own.Commit, own.Failure
 	r.Up = own.Role != apitypes.RoleStopped && own.Role != apitypes.RoleNone
 	if own.Role == apitypes.RoleMaster && own.Term >= p.Term {
-		p.Master, p.Term, p.Blocked = r.Node, own.Term, cmp.Or(own.Blocked, own.Outdated)
-		p.CallsPerSec, p.Copying, p.Step = own.CallsPerSec, own.Copying, stepOf(own)
+		p.Master, p.Term = r.Node, own.Term
+		p.Blocked = cmp.Or(own.Blocked, own.Outdated)
+		p.Step = stepOf(own)
+		p.CallsPerSec, p.Copying = own.CallsPerSec, own.Copying
 		if len(own.Voters) > 0 {
 			p.Voters = own.Voters
 		}

@@ -58,7 +58,7 @@ func TestPlanWaitsForRunningNodes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := strings.Join(p.Obstacles, "; "); !strings.Contains(got, test.obstacle) || test.obstacle == "" && got != "" {
+			if got := strings.Join(p.Obstacles, "; "); !strings.Contains(got, test.obstacle) || (test.obstacle == "" && got != "") {
 				t.Errorf("obstacles %q, want %q", got, test.obstacle)
 			}
 		})

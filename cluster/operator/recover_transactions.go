@@ -32,7 +32,8 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	report, finder := &turnview.SplitReport{}, turnview.NewSplitFinder()
+	report := &turnview.SplitReport{}
+	finder := turnview.NewSplitFinder()
 	starts := map[*messages.CopyReport]turnview.LogStart{}
 	var completeSince int64
 	for _, c := range p.logs {

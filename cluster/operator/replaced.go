@@ -29,7 +29,7 @@ func successors(members []apitypes.MemberStatus, views map[string]*apitypes.Stat
 // replaced reports whether a member has lost its data, and a new node has its name.
 func (c *ClusterStatus) replaced(m *apitypes.MemberStatus) bool {
 	h := c.healthOf(m.NodeID)
-	return h != nil && h.Replaced || c.successors[m.NodeID] != ""
+	return (h != nil && h.Replaced) || c.successors[m.NodeID] != ""
 }
 
 // waitingForName returns the IDs of the successors that the ring owner has not registered yet.

@@ -137,7 +137,8 @@ func (r *restore) check(ctx context.Context) error {
 		return errors.New("the backup was made from this cluster; restore it into a new one")
 	}
 	for _, f := range m.GetFiles()[1:] {
-		r.out.Rows, r.out.Bytes = r.out.Rows+f.GetRows(), r.out.Bytes+f.GetBytes()
+		r.out.Rows += f.GetRows()
+		r.out.Bytes += f.GetBytes()
 	}
 	if err := r.checkKinds(ctx, m); err != nil {
 		return err
@@ -257,7 +258,8 @@ func (r *restore) run(ctx context.Context) error {
 	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: r.id(), Paused: r.cfg.Paused}, change); err != nil {
 		return err
 	}
-	r.epoch, r.age = change.GetEpoch(), max(0, time.Now().UnixNano()-m.GetTime())
+	r.epoch = change.GetEpoch()
+	r.age = max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
 	// This continues from where an earlier restore stopped.
 	if err := r.eachChunk(ctx, r.sendChunk); err != nil {

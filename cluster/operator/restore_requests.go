@@ -194,7 +194,8 @@ func (r *restore) updateTopology(ctx context.Context) error {
 		return err
 	}
 	r.mu.Lock()
-	r.topology, r.updated = t, time.Now()
+	r.topology = t
+	r.updated = time.Now()
 	r.mu.Unlock()
 	return nil
 }

@@ -13,7 +13,8 @@ import (
 // setVerdict counts partitions and sets the verdict.
 func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
 	if c.Epoch == 0 {
-		c.Word, c.CanLose, c.Reasons = apitypes.Forming, -1, append(c.Reasons, first.Reasons...)
+		c.Word, c.CanLose = apitypes.Forming, -1
+		c.Reasons = append(c.Reasons, first.Reasons...)
 		c.FailureTolerance = c.toleranceText()
 		return
 	}
@@ -136,7 +137,8 @@ func (c *ClusterStatus) healthOf(nodeID string) *apitypes.MemberHealth {
 // wrong: gossip and the links between nodes fail independently. A node that answers an
 // operator is of no use to the cluster while the other nodes cannot reach it.
 func (c *ClusterStatus) memberState(m *apitypes.MemberStatus, views map[string]*apitypes.Status) (state string, up bool) {
-	h, answered := c.healthOf(m.NodeID), views[m.NodeID] != nil
+	h := c.healthOf(m.NodeID)
+	answered := views[m.NodeID] != nil
 	runs := answered || m.State == "alive"
 	switch {
 	case c.replaced(m):
@@ -147,7 +149,7 @@ func (c *ClusterStatus) memberState(m *apitypes.MemberStatus, views map[string]*
 		return "alive", true
 	case h != nil && runs && !linked(m, views):
 		return "unreachable", false
-	case answered || m.State == "alive" && m.Linked:
+	case answered || (m.State == "alive" && m.Linked):
 		return m.State, true
 	case m.State == "alive":
 		return "unreachable", false

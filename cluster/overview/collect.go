@@ -144,7 +144,8 @@ func (c *collector) ask(own *apitypes.Status, now time.Time) {
 		}
 		// A tenth of a period early, so that each update has new reports.
 		if mem.pending == nil && (urgent || now.Sub(mem.asked) >= every-period/10) {
-			mem.asked, mem.pending = now, make(chan struct{})
+			mem.asked = now
+			mem.pending = make(chan struct{})
 			done, address := mem.pending, m.APIAddress
 			c.asking.Go(func() { c.askOne(mem, address, now, done) })
 		}
@@ -237,7 +238,9 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 			RTTMillis: threeDigits(m.RTTMillis), Masters: masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
 		}
 		if r := reports[m.NodeID]; r != nil {
-			out.Answers, out.Started, out.MemoryBytes = true, r.Status.Started.UTC().Truncate(time.Millisecond), rounded(r.MemoryBytes)
+			out.Answers = true
+			out.Started = r.Status.Started.UTC().Truncate(time.Millisecond)
+			out.MemoryBytes = rounded(r.MemoryBytes)
 			out.FsyncP99Millis = threeDigits(c.traffic.fsync(m.NodeID, 0.99))
 		}
 		list = append(list, out)

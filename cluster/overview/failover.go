@@ -68,7 +68,7 @@ func (t *tracker) follow(c *operator.ClusterStatus, now time.Time, broken map[st
 
 // recall finds a failover that ended while the dashboard had no viewers. broken is when the link to the node broke.
 func (t *tracker) recall(node string, broken time.Time) {
-	if t.changes == nil || broken.Equal(t.recalled) || t.newest != nil && t.newest.Started.After(broken.Add(-2*electedFirst)) {
+	if t.changes == nil || broken.Equal(t.recalled) || (t.newest != nil && t.newest.Started.After(broken.Add(-2*electedFirst))) {
 		return
 	}
 	t.recalled = broken
@@ -87,7 +87,8 @@ func (t *tracker) recall(node string, broken time.Time) {
 		}
 	}
 	if f.Partitions > 0 && len(waiting) == 0 {
-		f.Recovered, f.DurationMillis = f.Partitions, ended.Sub(f.Started).Milliseconds()
+		f.Recovered = f.Partitions
+		f.DurationMillis = ended.Sub(f.Started).Milliseconds()
 		t.newest = f
 	}
 }
@@ -140,7 +141,7 @@ func (t *tracker) begin(node string, now, broken time.Time) {
 	if len(lost) == 0 {
 		lost, started = t.lostSince(node, now.Add(-electedFirst), broken)
 	}
-	if len(lost) == 0 || t.newest != nil && t.newest.Node == node && now.Sub(t.newest.Started) <= 2*electedFirst {
+	if len(lost) == 0 || (t.newest != nil && t.newest.Node == node && now.Sub(t.newest.Started) <= 2*electedFirst) {
 		return
 	}
 	if t.newest != nil && !started.Truncate(time.Millisecond).After(t.newest.Started) {

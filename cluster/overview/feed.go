@@ -111,7 +111,8 @@ type viewer struct {
 // New returns a feed; Close ends it.
 func New(cfg Config) *Feed {
 	f := &Feed{cfg: cfg, id: rand.Text()[:8], viewers: map[*viewer]struct{}{}, broken: map[string]time.Time{}}
-	f.changed, f.recorded = make(chan struct{}, 1), make(chan struct{}, 1)
+	f.changed = make(chan struct{}, 1)
+	f.recorded = make(chan struct{}, 1)
 	f.life, f.end = context.WithCancel(context.Background())
 	f.collector.init(f.life, &f.cfg)
 	return f
@@ -319,7 +320,8 @@ func (f *Feed) encodedSnapshot() []byte {
 func Message(stream string, before, next *Snapshot) []byte {
 	event, data := "snapshot", next
 	if before != nil {
-		event, data = "delta", before.deltaTo(next)
+		event = "delta"
+		data = before.deltaTo(next)
 	}
 	text, err := apitypes.JSONText(data)
 	if err != nil {

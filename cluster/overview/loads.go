@@ -41,15 +41,19 @@ func (h *loads) add(l Load) {
 func (h *loads) merge(l Load) {
 	n := len(h.merged)
 	if n == 0 || !h.merged[n-1].Time.Truncate(loadStep).Equal(l.Time.Truncate(loadStep)) {
-		h.merged, h.count = append(h.merged, l), 1
+		h.merged = append(h.merged, l)
+		h.count = 1
 		return
 	}
 	old := h.merged[n-1]
 	h.count++
 	mean := func(before, next float64) float64 { return threeDigits(before + (next-before)/h.count) }
-	l.CallsPerSec, l.RejectedPerSec = mean(old.CallsPerSec, l.CallsPerSec), mean(old.RejectedPerSec, l.RejectedPerSec)
-	l.FailedPerSec, l.RetryablePerSec = mean(old.FailedPerSec, l.FailedPerSec), mean(old.RetryablePerSec, l.RetryablePerSec)
-	l.P50Millis, l.P99Millis, l.Waiting = mean(old.P50Millis, l.P50Millis), max(old.P99Millis, l.P99Millis), max(old.Waiting, l.Waiting)
+	l.CallsPerSec = mean(old.CallsPerSec, l.CallsPerSec)
+	l.RejectedPerSec = mean(old.RejectedPerSec, l.RejectedPerSec)
+	l.FailedPerSec = mean(old.FailedPerSec, l.FailedPerSec)
+	l.RetryablePerSec = mean(old.RetryablePerSec, l.RetryablePerSec)
+	l.P50Millis = mean(old.P50Millis, l.P50Millis)
+	l.P99Millis, l.Waiting = max(old.P99Millis, l.P99Millis), max(old.Waiting, l.Waiting)
 	h.merged[n-1] = l
 }
 

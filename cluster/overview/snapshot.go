@@ -189,12 +189,14 @@ func healthOf(c *operator.ClusterStatus) *Health {
 		Verdict: c.Verdict, Headline: c.Headline(), NodesUp: c.NodesUp, Nodes: c.Nodes, WithMaster: c.WithMaster,
 		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates, Alerts: c.Alerts, Backup: c.Backup,
 	}
-	h.Reasons, h.Fixes = append([]string{}, h.Reasons...), append([]string{}, h.Fixes...)
+	h.Reasons = append([]string{}, h.Reasons...)
+	h.Fixes = append([]string{}, h.Fixes...)
 	return h
 }
 
 func partitionsOf(c *operator.ClusterStatus) (list []Partition, rates []float64) {
-	list, rates = make([]Partition, len(c.Partitions)), make([]float64, len(c.Partitions))
+	list = make([]Partition, len(c.Partitions))
+	rates = make([]float64, len(c.Partitions))
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		replicas := make([]Replica, len(p.Replicas))

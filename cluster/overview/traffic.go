@@ -140,9 +140,12 @@ func (t *traffic) load(now time.Time) *Load {
 			all = plus(all, c.seconds)
 		}
 	}
-	l.CallsPerSec, l.RejectedPerSec, l.FailedPerSec = threeDigits(l.CallsPerSec), threeDigits(l.RejectedPerSec), threeDigits(l.FailedPerSec)
+	l.CallsPerSec = threeDigits(l.CallsPerSec)
+	l.RejectedPerSec = threeDigits(l.RejectedPerSec)
+	l.FailedPerSec = threeDigits(l.FailedPerSec)
 	l.RetryablePerSec = threeDigits(l.RetryablePerSec)
-	l.P50Millis, l.P99Millis = threeDigits(1000*quantile(all, 0.5)), threeDigits(1000*quantile(all, 0.99))
+	l.P50Millis = threeDigits(1000 * quantile(all, 0.5))
+	l.P99Millis = threeDigits(1000 * quantile(all, 0.99))
 	return l
 }
 
@@ -183,10 +186,12 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 			continue // its turns include those of clients
 		}
 		h := seconds[name]
-		m.MeanMillis, m.P50Millis, m.P99Millis = threeDigits(1000*h.Sum/float64(max(h.Count, 1))),
-			threeDigits(1000*quantile(h, 0.5)), threeDigits(1000*quantile(h, 0.99))
-		m.HandlerMillis, m.CallsPerSec, m.FailedPerSec = threeDigits(handlers[name]),
-			threeDigits(m.CallsPerSec), threeDigits(m.FailedPerSec)
+		m.MeanMillis = threeDigits(1000 * h.Sum / float64(max(h.Count, 1)))
+		m.P50Millis = threeDigits(1000 * quantile(h, 0.5))
+		m.P99Millis = threeDigits(1000 * quantile(h, 0.99))
+		m.HandlerMillis = threeDigits(handlers[name])
+		m.CallsPerSec = threeDigits(m.CallsPerSec)
+		m.FailedPerSec = threeDigits(m.FailedPerSec)
 		t.listed = append(t.listed, *m)
 	}
 	slices.SortFunc(t.listed, func(a, b Method) int {

@@ -11,7 +11,8 @@ import (
 )
 
 func TestMethodsIncludeWhatOnlyTheClusterRuns(t *testing.T) {
-	tr, now := traffic{nodes: map[string]*nodeTraffic{}}, time.Unix(1000, 0)
+	tr := traffic{nodes: map[string]*nodeTraffic{}}
+	now := time.Unix(1000, 0)
 	var handlers []apitypes.HandlerStatus
 	for n := range uint64(2) {
 		handlers = []apitypes.HandlerStatus{

@@ -48,7 +48,7 @@ func (c *Client) Renew(ctx context.Context) (changed bool, err error) {
 	current := c.Current()
 	leaf := current.Certificates[0].Leaf
 	known, err := certs.SameCertificates(filepath.Join(c.Dir, certs.CAFile), []byte(view.CA))
-	if err != nil || known && leaf.Issuer.String() == view.Issuer && !due(leaf) {
+	if err != nil || (known && leaf.Issuer.String() == view.Issuer && !due(leaf)) {
 		return false, err
 	}
 	request, key, err := certs.Request(c.Name)

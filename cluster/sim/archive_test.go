@@ -116,7 +116,8 @@ func stageArchiveOutage(seed uint64) (Config, func(w *World)) {
 		for range 4 {
 			w.Go(func(c *Client) {
 				for ; busy; c.Think() {
-					from, to := c.Pick("ledger", 6).Key, c.Pick("ledger", 6).Key
+					from := c.Pick("ledger", 6).Key
+					to := c.Pick("ledger", 6).Key
 					_, _ = ledgerPush.Call(c.Context(), c, from, &trialpb.PushRequest{To: to, Count: 2})
 				}
 			})
@@ -180,7 +181,8 @@ func (a *archivist) tick() {
 		if !h.Running() {
 			continue
 		}
-		life, progress := h.Life, proto.CloneOf(a.w.nodes.Archive)
+		life := h.Life
+		progress := proto.CloneOf(a.w.nodes.Archive)
 		var logs []*messages.CommittedLog
 		h.After(life, 0, func() {
 			for _, group := range archive.Groups(a.w.fleet.Ring.Table()) {
@@ -203,7 +205,8 @@ func (a *archivist) write(h *machine.Host, life *machine.Life, progress *message
 	if a.mayContinue != nil && !a.mayContinue(life, writer, progress, logs) {
 		return
 	}
-	now, shared := time.Unix(0, h.Clock()), a.w.nodes.Archive
+	now := time.Unix(0, h.Clock())
+	shared := a.w.nodes.Archive
 	if proto.Equal(progress, shared) { // as the compare-and-swap of a real node
 		writer.Review(shared, logs, now)
 		progress = proto.CloneOf(shared)
@@ -223,13 +226,15 @@ func (a *archivist) write(h *machine.Host, life *machine.Life, progress *message
 
 // takeBackup pauses all masters, as 'ringmaster backup' does. A fault may make it fail.
 func (a *archivist) takeBackup(c *Client) {
-	fleet, id := a.w.fleet, fmt.Sprint("backup-", a.w.Now().Nanoseconds())
+	fleet := a.w.fleet
+	id := fmt.Sprint("backup-", a.w.Now().Nanoseconds())
 	if !archive.Running(a.w.nodes.Archive) {
 		return
 	}
 	table := fleet.Ring.Table()
 	count := len(table.GetAssignments())
-	masters, chunks := make([]*machine.Host, count), map[uint64][]*messages.BackupChunk{}
+	masters := make([]*machine.Host, count)
+	chunks := map[uint64][]*messages.BackupChunk{}
 	group, released := uint64(0), 0
 	for p, assignment := range table.GetAssignments() {
 		if !assignment.GetShared() {
@@ -318,7 +323,8 @@ func (a *archivist) save(m *messages.BackupManifest, chunks map[uint64][]*messag
 func (a *archivist) conclude(c *Client) {
 	a.storeDown = false
 	a.takeBackup(c)
-	for end, waited := time.Unix(0, a.w.fleet.Clocks.Latest()), 0; !archive.Complete(a.w.nodes.Archive).After(end); waited++ {
+	end := time.Unix(0, a.w.fleet.Clocks.Latest())
+	for waited := 0; !archive.Complete(a.w.nodes.Archive).After(end); waited++ {
 		if waited == 120 {
 			a.w.journal.Violate("the archive catches up", "its progress is only %v", a.w.nodes.Archive)
 			break
@@ -330,7 +336,8 @@ func (a *archivist) conclude(c *Client) {
 	gaps := archive.Gaps(a.w.nodes.Archive)
 pairs:
 	for i := 1; i < len(a.backups); i++ {
-		from, to := time.Unix(0, a.backups[i-1].GetTime()), time.Unix(0, a.backups[i].GetTime())
+		from := time.Unix(0, a.backups[i-1].GetTime())
+		to := time.Unix(0, a.backups[i].GetTime())
 		for _, gap := range gaps {
 			if gap.From.Before(to) && gap.To.After(from) {
 				continue pairs
@@ -434,7 +441,8 @@ func TestArchiveThroughOutage(t *testing.T) {
 
 func TestArchive(t *testing.T) {
 	testkit.Slow(t)
-	probes, list := map[string]int{}, seeds(t, 4)
+	probes := map[string]int{}
+	list := seeds(t, 4)
 	for _, seed := range list {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg, body := archived(seed)

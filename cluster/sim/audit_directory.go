@@ -92,7 +92,7 @@ func (f *finalChecks) readOne(c *Client, kind string, want map[string]*messages.
 	switch version := state.GetVersion(); {
 	case err != nil && now == nil:
 		// it was deleted in the meantime
-	case err != nil || version < want[id.Key].GetVersion() && now != nil && now.GetVersion() >= want[id.Key].GetVersion():
+	case err != nil || (version < want[id.Key].GetVersion() && now != nil && now.GetVersion() >= want[id.Key].GetVersion()):
 		f.journal.Violate("an actor's state can be read", "%s: got version %d, %v; want version %d",
 			id, version, err, want[id.Key].GetVersion())
 	case version == now.GetVersion() &&

@@ -46,7 +46,8 @@ func startLookups(w *World) {
 
 // randomFilter compares the first fields of an index with the values of a state.
 func (c *Client) randomFilter(x *index.Index, state []byte) string {
-	conditions, values := strings.Split(x.Name, ",")[:1+c.rng.IntN(len(x.Fields))], x.Values(state)
+	conditions := strings.Split(x.Name, ",")[:1+c.rng.IntN(len(x.Fields))]
+	values := x.Values(state)
 	for i, field := range conditions {
 		operator := "="
 		if i == len(conditions)-1 {
@@ -74,7 +75,8 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 		if err != nil {
 			return // the state has no value that a filter can name
 		}
-		reply, found := c.ask(proto.CloneOf(call)), &messages.FoundActors{}
+		reply := c.ask(proto.CloneOf(call))
+		found := &messages.FoundActors{}
 		if reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(reply.GetPayload(), found) != nil {
 			return
 		}
@@ -135,7 +137,7 @@ func (c *Client) awaitIndexes(partition uint64, kind string) {
 	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
 		list := &messages.IndexList{}
 		err := c.Ask(partition, question, list)
-		if deploy.Explained(err) || err == nil && !slices.ContainsFunc(list.GetIndexes(), isBuilding) {
+		if deploy.Explained(err) || (err == nil && !slices.ContainsFunc(list.GetIndexes(), isBuilding)) {
 			return
 		}
 		if err != nil || proto.Equal(list, before) {

@@ -28,7 +28,8 @@ func (f *finalChecks) checkService() {
 		}
 		c.Only(h.Index)
 		for i := range f.cfg.Partitions {
-			kind, partition := served[(h.Index+i)%len(served)].Kind(), uint64(i+1)
+			kind := served[(h.Index+i)%len(served)].Kind()
+			partition := uint64(i + 1)
 			reply := c.ask(&messages.Call{Kind: kind, Key: f.cfg.keyIn("sim.unused", kind, partition), Delete: true})
 			if reply.GetCode() != messages.Code_CODE_OK {
 				f.journal.Violate(guaranteeAnswers, "node %d does not serve a new %s in partition %d: %v; last answer: %s",

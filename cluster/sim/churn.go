@@ -108,7 +108,8 @@ func (c *churn) addCrashPoint() {
 	}
 	a := &CrashPoint{Role: Roles()[c.rng.IntN(len(Roles()))], Nth: c.rng.IntN(12), Silent: c.rng.IntN(3) == 0}
 	if steps := c.w.Steps(); len(steps) > 0 && c.rng.IntN(3) > 0 {
-		a.Step, a.Nth = steps[c.rng.IntN(len(steps))], c.rng.IntN(3)
+		a.Step = steps[c.rng.IntN(len(steps))]
+		a.Nth = c.rng.IntN(3)
 	}
 	if c.rng.IntN(2) == 0 {
 		a.After = virtual.Between(c.rng, 0, 300*time.Millisecond)
@@ -201,7 +202,8 @@ func (c *churn) oldCopy() string {
 	if c.old == nil || c.w.fleet.Hosts[c.oldNode].Gone || c.w.fleet.Hosts[c.oldNode].ID != c.oldID {
 		h := c.w.fleet.Hosts[c.rng.IntN(len(c.w.fleet.Hosts))]
 		if !h.Gone {
-			c.old, c.oldNode, c.oldID = c.w.CopyDisk(h.Index), h.Index, h.ID
+			c.old = c.w.CopyDisk(h.Index)
+			c.oldNode, c.oldID = h.Index, h.ID
 		}
 		return ""
 	}
@@ -223,7 +225,8 @@ func (c *churn) rename() string {
 		return ""
 	}
 	c.names++
-	name, address := h.Name, fmt.Sprintf("%s-%d", h.Name, c.names)
+	name := h.Name
+	address := fmt.Sprintf("%s-%d", h.Name, c.names)
 	if c.rng.IntN(2) == 0 {
 		name = address
 	}
@@ -239,7 +242,8 @@ func (c *churn) toggleDrain() string {
 	if len(list) == 0 {
 		return ""
 	}
-	h, state := list[c.rng.IntN(len(list))], messages.StandingState_STANDING_STATE_DRAINED
+	h := list[c.rng.IntN(len(list))]
+	state := messages.StandingState_STANDING_STATE_DRAINED
 	if ringaudit.MemberState(c.w.fleet.Ring.Table(), h.ID) == state || c.rng.IntN(3) == 0 {
 		state = messages.StandingState_STANDING_STATE_UNSPECIFIED
 	}

@@ -190,7 +190,8 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 	case c.style == numbered:
 		c.session.begin(partition, call)
 	case c.style == keyed:
-		call.Request, call.IdempotencyKey = &messages.RequestID{Client: c.session.newID()}, true
+		call.Request = &messages.RequestID{Client: c.session.newID()}
+		call.IdempotencyKey = true
 	}
 	call.Elsewhere = (c.style != plain || op.Method.Query) && c.index%2 == 0
 	reply := c.try(op, call, partition)
@@ -204,9 +205,12 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 	c.newest[partition] = max(c.newest[partition], reply.GetIndex())
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_FAILED:
-		op.Reply, op.Rejection = reply.GetPayload(), reply.GetRejection()
+		op.Reply = reply.GetPayload()
+		op.Rejection = reply.GetRejection()
 		op.Failed = reply.GetCode() == messages.Code_CODE_FAILED
-		op.Partition, op.Term, op.Index = reply.GetPartition(), reply.GetTerm(), reply.GetIndex()
+		op.Partition = reply.GetPartition()
+		op.Term = reply.GetTerm()
+		op.Index = reply.GetIndex()
 		c.env.history.End(op, consistency.Acked, c.env.scheduler.Now())
 		c.acked++
 		c.env.answered(op, reply)
@@ -248,7 +252,7 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 		if reply != nil {
 			return reply
 		}
-		doubt = doubt || len(c.inFlight) > 0 && !query
+		doubt = doubt || (len(c.inFlight) > 0 && !query)
 		if doubt && c.style == plain {
 			break
 		}
@@ -271,13 +275,13 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 			c.heard = reply
 			if r := c.env.rollout; r != nil && r.Explain(c.request, reply) {
 				c.acked++
-				if *doubt || len(c.inFlight) > 0 && !query {
+				if *doubt || (len(c.inFlight) > 0 && !query) {
 					return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage()}
 				}
 				return reply
 			}
 			if reply.GetCode() == messages.Code_CODE_FAILED || isInvalidTransaction(reply) {
-				if *doubt || len(c.inFlight) > 0 && !query {
+				if *doubt || (len(c.inFlight) > 0 && !query) {
 					// Another attempt may still succeed.
 					return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage()}
 				}

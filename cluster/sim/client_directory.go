@@ -55,7 +55,8 @@ func (c *Client) Outcome(_ context.Context, r actors.Request) (*messages.Outcome
 
 // errorOf returns the error of an operation's reply, with the request if its outcome is unknown.
 func errorOf(op *consistency.Op, call *messages.Call, reply *messages.Reply) error {
-	err, id := actors.FromReply(reply), call.GetRequest()
+	err := actors.FromReply(reply)
+	id := call.GetRequest()
 	if e, ok := errors.AsType[*actors.Error](err); ok && e.Code == actors.CodeOutcomeUnknown && id != nil {
 		e.Request = &actors.Request{
 			Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(),

@@ -28,7 +28,8 @@ func (c *Client) completeKeyed(m *actors.Method, inv actors.Invocation) (*consis
 	}
 	defer func(s style, asks bool) { c.style, c.asks, c.key = s, asks, nil }(c.style, c.asks)
 	// Asking for the outcome would fence the key.
-	c.style, c.asks, c.key = keyed, false, (&session{rng: virtual.Stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
+	c.style, c.asks = keyed, false
+	c.key = (&session{rng: virtual.Stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
 	call, reply := c.complete(op)
 	if op.Outcome != consistency.Acked || op.Failed {
 		op.Outcome, op.Return, op.Requests, op.Failed = consistency.Unknown, math.MaxInt64, nil, false

@@ -27,13 +27,15 @@ func (c *Client) ListActors(_ context.Context, q actors.ListQuery) (*actors.List
 	var found []*messages.FoundActor
 	for p := range uint64(c.env.cfg.Partitions) {
 		// One actor more than the limit shows that there is another page.
-		for next, end, more := proto.CloneOf(ask), len(found)+limit, true; more && len(found) <= end; {
+		end, more := len(found)+limit, true
+		for next := proto.CloneOf(ask); more && len(found) <= end; {
 			answer, err := c.continueList(p+1, next)
 			if err != nil {
 				return nil, err
 			}
 			page.Total += answer.GetCount()
-			found, more = append(found, answer.GetActors()...), len(answer.GetNext()) > 0
+			found = append(found, answer.GetActors()...)
+			more = len(answer.GetNext()) > 0
 		}
 	}
 	slices.SortFunc(found, func(a, b *messages.FoundActor) int { return bytes.Compare(a.GetPosition(), b.GetPosition()) })
@@ -43,7 +45,7 @@ func (c *Client) ListActors(_ context.Context, q actors.ListQuery) (*actors.List
 	stateBytes := uint64(0)
 	for i, f := range found {
 		stateBytes += f.GetActor().GetStateBytes()
-		if i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
+		if i == limit || (q.States && i > 0 && stateBytes > actors.PageBytesMax) {
 			page.Next = found[i-1].GetActor().GetKey()
 			if q.Where != "" {
 				page.Next = index.Cursor(found[i-1].GetPosition())
@@ -66,7 +68,8 @@ func (c *Client) CountActors(ctx context.Context, kind, prefix string) (uint64, 
 
 // continueList returns a partition's answer in the form of a lookup's, and moves the question past it.
 func (c *Client) continueList(partition uint64, ask *messages.ReadPage) (*messages.FoundActors, error) {
-	question, found := &messages.Question{Question: &messages.Question_Page{Page: proto.CloneOf(ask)}}, &messages.FoundActors{}
+	question := &messages.Question{Question: &messages.Question_Page{Page: proto.CloneOf(ask)}}
+	found := &messages.FoundActors{}
 	if find := ask.GetFind(); find != nil {
 		if err := c.Ask(partition, question, found); err != nil {
 			return nil, err
@@ -86,6 +89,8 @@ func (c *Client) continueList(partition uint64, ask *messages.ReadPage) (*messag
 	for _, a := range list.GetActors() {
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
 	}
-	ask.GetList().After, found.Next, found.Count = list.GetNextAfter(), []byte(list.GetNextAfter()), list.GetCount()
+	ask.GetList().After = list.GetNextAfter()
+	found.Next = []byte(list.GetNextAfter())
+	found.Count = list.GetCount()
 	return found, nil
 }

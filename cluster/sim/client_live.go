@@ -26,7 +26,8 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 	env, cursor := c.env, inv.Live
 	limited := c.checks || c.p == env.director
 	for until := env.scheduler.Now() + int64(c.patience); ; {
-		first, last := len(cursor.Digest) == 0, c.finishing() || limited && env.scheduler.Now() >= until
+		first := len(cursor.Digest) == 0
+		last := c.finishing() || (limited && env.scheduler.Now() >= until)
 		wait := c.liveWait(ctx)
 		if limited {
 			wait = min(wait, time.Duration(until-env.scheduler.Now()))
@@ -70,13 +71,17 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 
 // checkLiveUpdate checks the guarantees of messages.Follow for one answer.
 func (c *Client) checkLiveUpdate(op *consistency.Op, call *messages.Call, reply *messages.Reply) {
-	env, unchanged, minIndex := c.env, reply.GetUnchanged(), call.GetMinIndex()
-	had, digest := string(call.GetFollow().GetDigest()), string(reply.GetDigest())
+	env := c.env
+	unchanged := reply.GetUnchanged()
+	minIndex := call.GetMinIndex()
+	had := string(call.GetFollow().GetDigest())
+	digest := string(reply.GetDigest())
 	if !unchanged {
 		env.liveValues[digest] = reply
 	}
 	value := env.liveValues[digest] // an unchanged reply confirms an earlier one
-	op.Reply, op.Rejection = value.GetPayload(), value.GetRejection()
+	op.Reply = value.GetPayload()
+	op.Rejection = value.GetRejection()
 	if value == nil || unchanged != (had == digest) {
 		env.journal.Blame(journal.Culprit{At: time.Duration(op.ReturnTime), Actors: []actors.ActorID{op.Actor}})
 		env.journal.Violate("a live query reports only changes", "%s (unchanged: %t), but its digest says otherwise", op, unchanged)

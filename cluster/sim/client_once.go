@@ -28,9 +28,10 @@ func (c *Client) Once(node int, id actors.ActorID, method string, request proto.
 		return Attempt{}
 	}
 	began := c.env.scheduler.Now()
-	c.request, c.inFlight, c.answers = &messages.Call{
+	c.request = &messages.Call{
 		Kind: id.Kind, Key: id.Key, Method: method, Payload: payload, Query: true, TimeoutMs: uint32(limit.Milliseconds()),
-	}, nil, nil
+	}
+	c.inFlight, c.answers = nil, nil
 	defer func() { c.request, c.inFlight, c.answers = nil, nil, nil }()
 	c.send(node)
 	for len(c.answers) == 0 {

@@ -23,7 +23,8 @@ func (c *Client) stale(m *actors.Method, inv actors.Invocation) ([]byte, error) 
 	c.busySince = -1
 	if code := reply.GetCode(); code == messages.Code_CODE_OK || code == messages.Code_CODE_REJECTED {
 		c.acked++
-		op, lag := c.answeredQuery(m, call, called, reply), time.Duration(reply.GetLagMs())*time.Millisecond
+		op := c.answeredQuery(m, call, called, reply)
+		lag := time.Duration(reply.GetLagMs()) * time.Millisecond
 		op.Caller, op.Claims = c.caller.name, c.caller.claims
 		limits := committed.Staleness{MaxLag: inv.MaxLag, Lag: lag, MinIndex: call.GetMinIndex()}
 		c.env.checkLater(func(a *committed.Answers) { a.StaleRead(op, limits) })

@@ -45,7 +45,8 @@ func (c *Client) readTogether(inv actors.Invocation) error {
 	if err := actors.FromReply(reply); err != nil {
 		return err
 	}
-	op.Return, op.ReturnTime = env.history.Tick(), env.scheduler.Now()
+	op.Return = env.history.Tick()
+	op.ReturnTime = env.scheduler.Now()
 	answer := &messages.TogetherReplies{}
 	if err := proto.Unmarshal(reply.GetPayload(), answer); err != nil {
 		return err

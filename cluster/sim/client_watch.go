@@ -104,7 +104,7 @@ func (s eventStream) poll(c *Client) (events []actors.Event, more bool, err erro
 		}
 		wa.after = before
 		wa.check(list)
-		more = more || len(known) > 0 && committed.ComparePositions(wa.after, known[len(known)-1].Position) < 0
+		more = more || (len(known) > 0 && committed.ComparePositions(wa.after, known[len(known)-1].Position) < 0)
 	}
 	return events, more, nil
 }

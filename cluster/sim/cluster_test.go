@@ -89,7 +89,8 @@ func addUp(sum, more map[string]int) {
 // the simulated store, one on the real one.
 func TestSeedsRepeat(t *testing.T) {
 	for _, seed := range seeds(t, 4) {
-		a, b := Run(swarm(seed), nil), Run(swarm(seed), nil)
+		a := Run(swarm(seed), nil)
+		b := Run(swarm(seed), nil)
 		if a.Trace != b.Trace {
 			t.Errorf("seed %d: %d events with hash %016x, then %d with %016x", seed, a.Events, a.Trace, b.Events, b.Trace)
 		}

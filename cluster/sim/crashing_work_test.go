@@ -124,7 +124,7 @@ func (r *crashRun) run() {
 	}
 	r.eventually(r.site+" succeeds after the fix", func() bool {
 		r.failing(c, messages.FailingAction_FAILING_ACTION_RETRY)
-		return stored && r.finished(c, "bad") || !stored && r.call(c) == nil
+		return (stored && r.finished(c, "bad")) || (!stored && r.call(c) == nil)
 	})
 }
 

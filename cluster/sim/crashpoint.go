@@ -71,7 +71,7 @@ type crashPoints struct {
 func (p *crashPoints) step(name string, h *machine.Host, partition uint64, known bool) {
 	p.steps[name] = true
 	for _, a := range p.waiting {
-		if a.fired || a.Step != "" && a.Step != name {
+		if a.fired || (a.Step != "" && a.Step != name) {
 			continue
 		}
 		if a.Nth > 0 {
@@ -133,7 +133,8 @@ func (p *crashPoints) victim(role Role, h *machine.Host, partition uint64, known
 		return nil
 	}
 	a := table.GetAssignments()[partition]
-	from, to := a.GetReplicas(), a.GetTarget()
+	from := a.GetReplicas()
+	to := a.GetTarget()
 	if role == RoleTarget {
 		from, to = to, from
 	}

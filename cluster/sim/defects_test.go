@@ -69,7 +69,7 @@ func TestPlantedDefects(t *testing.T) {
 				ofLibrary := d.Needs == NeedsWorkflows || d.Needs == NeedsParkedRuns
 				cfg.Plant, cfg.failFast = []string{d.Name}, !ofLibrary
 				r := Run(cfg, body)
-				if r.OK() || ofLibrary && !slices.Contains(r.violated, d.Breaks) {
+				if r.OK() || (ofLibrary && !slices.Contains(r.violated, d.Breaks)) {
 					continue
 				}
 				cfg.Plant = nil

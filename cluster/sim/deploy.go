@@ -90,7 +90,8 @@ func (w *World) prepareDeploy() {
 		w.committed.Coverage.Plans[string(p)] = 0
 	}
 	w.rollout = deploy.New(deploy.Config{Plan: plan, Seed: w.cfg.Seed, Duration: w.cfg.Duration, Fleet: w.fleet, Log: w.committed})
-	w.nodes.Previous, w.nodes.ReleaseOf = w.observed(w.cfg.Previous), w.rollout.Starting
+	w.nodes.Previous = w.observed(w.cfg.Previous)
+	w.nodes.ReleaseOf = w.rollout.Starting
 }
 
 // served returns the behaviors of the kinds that every node has.

@@ -67,7 +67,8 @@ func (k *chainKeeper) startChain(c *Client) {
 	c.Sleep(time.Second) // until a node has the table
 	if table := k.w.fleet.Ring.Table(); table.GetArchive() > k.w.nodes.Archive.GetEpoch() {
 		k.w.journal.Log("the archive starts chain %d", table.GetArchive())
-		k.w.nodes.Archive, k.backups = archive.NewProgress(table), nil
+		k.w.nodes.Archive = archive.NewProgress(table)
+		k.backups = nil
 	}
 }
 

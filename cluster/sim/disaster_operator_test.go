@@ -68,7 +68,8 @@ func (p *clientPorts) collectReports() {
 		h.AskStatus(func(s *node.Status) { r.Reachable = s.Reachable })
 		err := p.await(h, func(done func(error)) {
 			n.Copies(func(copies []*messages.CopyReport, err error) {
-				r.Copies, r.Table = copies, n.Table()
+				r.Copies = copies
+				r.Table = n.Table()
 				done(err)
 			})
 		})
@@ -80,7 +81,8 @@ func (p *clientPorts) collectReports() {
 
 // await sends a request to a node's engine, and waits for the result in virtual time.
 func (p *clientPorts) await(h *machine.Host, request func(done func(error))) error {
-	result, answered := errors.New("the node does not answer"), false
+	result := errors.New("the node does not answer")
+	answered := false
 	request(func(err error) { result, answered = err, true })
 	h.WakeUp()
 	for until := p.w.Now() + 5*time.Second; !answered && p.w.Now() < until; {

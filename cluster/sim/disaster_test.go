@@ -323,7 +323,7 @@ func (d *disaster) checkLosses(old []order) {
 	actual := d.book.lostParts(old)
 	for _, key := range d.book.depots {
 		actor := "depot/" + key
-		if actual[actor] < lost[actor] || actual[actor] > lost[actor]+uncertain[actor] && len(d.split.Incomplete) == 0 {
+		if actual[actor] < lost[actor] || (actual[actor] > lost[actor]+uncertain[actor] && len(d.split.Incomplete) == 0) {
 			d.w.journal.Violate(splitsAreListed, "%s has lost its part of %d transactions; the plan lists %d as lost, and %d as uncertain",
 				actor, actual[actor], lost[actor], uncertain[actor])
 		}

@@ -20,7 +20,8 @@ import (
 func TestDisksFillUp(t *testing.T) {
 	for _, seed := range seeds(t, 3) {
 		scripted(t, seed, func(w *World) {
-			c, id := w.Client(), actors.ActorID{Kind: "counter", Key: "page"}
+			c := w.Client()
+			id := actors.ActorID{Kind: "counter", Key: "page"}
 			add := func(when string, want messages.Code) {
 				t.Helper()
 				_, err := counter.Add.Call(c.Context(), c, id.Key, &counterpb.AddRequest{Delta: 1})
@@ -92,7 +93,8 @@ func TestDamagedBlockIsNoFailureOfAHandler(t *testing.T) {
 		return m, nil
 	})
 	r := Run(Config{Behaviors: []*actors.Behavior{shelf(), sleeper}, Nodes: 1, Partitions: 1}, func(w *World) {
-		c, host := w.Client(), w.fleet.Hosts[0]
+		c := w.Client()
+		host := w.fleet.Hosts[0]
 		c.Typical()
 		must := func(_ any, err error) {
 			if err != nil {

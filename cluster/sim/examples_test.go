@@ -23,7 +23,9 @@ func TestScenariosOfExamples(t *testing.T) {
 	for _, s := range list {
 		t.Run(s.Name, func(t *testing.T) {
 			sim.EachSeed(t, 1, func(t *testing.T, cfg sim.Config) {
-				cfg.Scenario, cfg.Behaviors, cfg.Duration = &s, scenarios.Behaviors(s, behaviors), 10*time.Second
+				cfg.Scenario = &s
+				cfg.Behaviors = scenarios.Behaviors(s, behaviors)
+				cfg.Duration = 10 * time.Second
 				if r := sim.Test(t, cfg, nil); r.OK() && len(r.Coverage.Checked()) == 0 {
 					t.Error("no invariant was checked")
 				}

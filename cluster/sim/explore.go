@@ -84,14 +84,16 @@ func (env *clientEnv) startExplorer() {
 	}
 	env.explorer = explore.New(cfg)
 	if env.rollout != nil {
-		cfg.Behaviors, cfg.Coverage = env.cfg.Previous, coverage.New()
+		cfg.Behaviors = env.cfg.Previous
+		cfg.Coverage = coverage.New()
 		env.previousExplorer = explore.New(cfg)
 	}
 }
 
 // perform records a generated step and carries it out.
 func (c *Client) perform(s journal.ScriptStep) ([]byte, error) {
-	s.At, s.Client = c.env.scheduler.Elapsed(), c.index
+	s.At = c.env.scheduler.Elapsed()
+	s.Client = c.index
 	c.env.script = append(c.env.script, s)
 	if s.Jump > 0 {
 		c.env.fleet.Clocks.Advance(s.Jump)

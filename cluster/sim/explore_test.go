@@ -149,7 +149,8 @@ func TestRepliesWithTheTimeAreChecked(t *testing.T) {
 func TestReportOfAUsersCheck(t *testing.T) {
 	own := func(c *sim.Client) {
 		for c.Running() {
-			from, to := c.Pick("account", 3).Key, c.Pick("account", 3).Key
+			from := c.Pick("account", 3).Key
+			to := c.Pick("account", 3).Key
 			bank.Open.Call(c.Context(), c, from, &bankpb.OpenRequest{Deposit: 5})
 			bank.Transfer.Call(c.Context(), c, from, &bankpb.TransferRequest{To: to, Amount: 1})
 			c.Sleep(time.Second)

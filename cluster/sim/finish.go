@@ -58,7 +58,8 @@ func (f *finalChecks) conclude() {
 	for i, c := range f.clients.all {
 		before[i] = c.acked
 	}
-	turnsBefore, start := len(f.committed.Ordered()), f.scheduler.Now()
+	turnsBefore := len(f.committed.Ordered())
+	start := f.scheduler.Now()
 	f.awaitRecovery(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
 		stuck := c.busySince >= 0 && c.acked == before[i] && !c.ofTask
@@ -208,7 +209,8 @@ func (f *finalChecks) finalQuestions() {
 func (f *finalChecks) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method) {
 	failures := func() int { return f.committed.Coverage.Method(m.String()).Failed }
 	for try := 1; ; try++ {
-		began, failed := f.scheduler.Now(), failures()
+		began := f.scheduler.Now()
+		failed := failures()
 		_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Query: true})
 		if took := time.Duration(f.scheduler.Now() - began); took > answerTime {
 			f.journal.Violate(guaranteeAnswers, "%s of %s took %v: %v", m.Name, actor, took, err)

@@ -45,7 +45,7 @@ func TestBacklogOfSendsIsNoStall(t *testing.T) {
 			}
 			w.RunWorkload()
 		})
-		if stalled := strings.Contains(r.String(), "progress after healing"); stalled != stuck || !stuck && !r.OK() {
+		if stalled := strings.Contains(r.String(), "progress after healing"); stalled != stuck || (!stuck && !r.OK()) {
 			t.Errorf("stuck: %t; got %v", stuck, r)
 		}
 	}

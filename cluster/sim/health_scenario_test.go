@@ -75,7 +75,8 @@ func TestAcceptedCopyOfDisk(t *testing.T) {
 func TestOldCopyWithRemovedReplicas(t *testing.T) {
 	Test(t, Config{Seed: 1, Nodes: 3, SeparateLogs: true, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		old, id := w.CopyDisk(0), w.NodeID(0)
+		old := w.CopyDisk(0)
+		id := w.NodeID(0)
 		w.AddNode()
 		w.Sleep(5 * time.Second)
 		if _, placed := w.AwaitPlaced(time.Minute); !placed {

@@ -40,7 +40,7 @@ func (w *World) Finally(name string, check func(c *Client) error) {
 			c.Typical()
 		}
 		seen, err := c.checkPatiently(name, check)
-		if err == nil || w.mixed() && w.excused(err) {
+		if err == nil || (w.mixed() && w.excused(err)) {
 			return
 		}
 		note := ""

@@ -123,7 +123,8 @@ func stageLimits(seed uint64) (Config, func(w *World)) {
 		*p = provider{w: w}
 		w.Finally("limits hold", func(*Client) error { return p.check() })
 		w.Sleep(3 * time.Second)
-		c, customers := w.Client(), []string{"a", "a", "b", "c", "broken"}
+		c := w.Client()
+		customers := []string{"a", "a", "b", "c", "broken"}
 		c.Typical()
 		for n := range meters {
 			story := &trialpb.Story{Label: customers[n%len(customers)], Parts: 10, Millis: uint32(1000 + n%4*3000)}
@@ -138,7 +139,8 @@ func stageLimits(seed uint64) (Config, func(w *World)) {
 			node := (max(w.MasterOf(0), 0) + int((seed+round)%3/2)) % w.Nodes()
 			disturb(w, node, (seed/3+round)%5)
 		}
-		for n, deadline := 0, w.Now()+5*time.Minute; n < meters; {
+		deadline := w.Now() + 5*time.Minute
+		for n := 0; n < meters; {
 			switch job, err := meterAudit.Call(c.Context(), c, fmt.Sprint(n), nil); {
 			case err == nil && job.GetDone() == job.GetAsked():
 				n++

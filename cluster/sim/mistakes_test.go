@@ -64,7 +64,7 @@ func TestHandlerBugsAreFound(t *testing.T) {
 		r := Run(Config{
 			Behaviors: []*actors.Behavior{adder(test.add)}, Faults: Swarm(), Duration: 10 * time.Second, Clients: 2, AllowOverflow: true,
 		}, nil)
-		if test.found == "" && !r.OK() || !strings.Contains(strings.Join(r.violated, "\n"), test.found) {
+		if (test.found == "" && !r.OK()) || !strings.Contains(strings.Join(r.violated, "\n"), test.found) {
 			t.Errorf("an actor that %s: %v", test.name, r)
 		}
 	}

@@ -59,7 +59,10 @@ func TestOnlyUnhandledSendsNeedAnOperator(t *testing.T) {
 	command := func(name string) actors.Command[request, request] {
 		return actors.NewCommand[request, request]("flop", name)
 	}
-	start, handled, unhandled, undo := command("Start"), command("Handled"), command("Unhandled"), command("Undo")
+	start := command("Start")
+	handled := command("Handled")
+	unhandled := command("Unhandled")
+	undo := command("Undo")
 	fail := func(countTx, request) (request, error) { return nil, errors.New("broken") }
 	flop := actors.Define("flop",
 		actors.On(start, func(tx countTx, m request) (request, error) {

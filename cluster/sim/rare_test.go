@@ -45,9 +45,10 @@ func TestRareStates(t *testing.T) {
 	testkit.Slow(t)
 	for _, r := range rare {
 		t.Run(r.reaches[0], func(t *testing.T) {
-			missing, least := slices.Clone(r.reaches), len(seeds(t, 4))
+			missing := slices.Clone(r.reaches)
+			least := len(seeds(t, 4))
 			for i, seed := range testFlags.List(1, rareSeeds) {
-				if len(missing) == 0 && i >= least || t.Failed() {
+				if (len(missing) == 0 && i >= least) || t.Failed() {
 					return
 				}
 				cfg, script := r.stage(seed)
@@ -106,7 +107,8 @@ func stageCanceledReplacement(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(RandomCalls)
 		}
-		c, owner := w.Client(), w.fleet.MasterOf(0).Index
+		c := w.Client()
+		owner := w.fleet.MasterOf(0).Index
 		p := uint64(1)
 		for w.fleet.MasterOf(p).Index == owner {
 			p++
@@ -248,7 +250,8 @@ func stageTableChanges(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, SeparateLogs: true, Behaviors: both()}, func(w *World) {
 		w.Sleep(5 * time.Second)
 		added := w.AddNode()
-		c, states := w.Client(), []messages.StandingState{
+		c := w.Client()
+		states := []messages.StandingState{
 			messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_UNSPECIFIED,
 		}
 		for n := 0; !w.met("ring owner: refused"); n++ {

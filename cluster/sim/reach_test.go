@@ -124,7 +124,8 @@ func TestEverythingIsReached(t *testing.T) {
 	if *long == 0 {
 		t.Skip("takes a long run: make reach")
 	}
-	sum, began := newReach(), time.Now()
+	sum := newReach()
+	began := time.Now()
 	enough := func() bool { return len(sum.missing()) == 0 || time.Since(began) > *long }
 	for _, seed := range testFlags.List(1, 1000) {
 		for _, run := range suites(seed) {

@@ -89,7 +89,7 @@ func (o *boxOffice) ticket() *actors.Behavior {
 	type tx = *actors.Tx[*pb.Order]
 	payment := func(tx tx) *pb.Payment { return &pb.Payment{Order: tx.Actor().Key, Cents: tx.State.GetCents()} }
 	cancel := func(tx tx, _ none) (none, error) {
-		if s := tx.State.GetStage(); s == pb.Stage_STAGE_SHIPPED || s == pb.Stage_STAGE_REFUNDING && o.refundsTwice {
+		if s := tx.State.GetStage(); s == pb.Stage_STAGE_SHIPPED || (s == pb.Stage_STAGE_REFUNDING && o.refundsTwice) {
 			tx.State.Stage = pb.Stage_STAGE_REFUNDING
 			ticketRefund.Go(tx, payment(tx), ticketRefunded)
 		}
@@ -100,7 +100,9 @@ func (o *boxOffice) ticket() *actors.Behavior {
 			if tx.State.GetItem() != "" || actors.ValidateKey(m.GetItem()) != nil {
 				return nil, actors.Reject("sold", "%s is not for sale", tx.Actor())
 			}
-			tx.State.Stage, tx.State.Item, tx.State.Cents = pb.Stage_STAGE_CHARGING, m.GetItem(), m.GetCents()
+			tx.State.Stage = pb.Stage_STAGE_CHARGING
+			tx.State.Item = m.GetItem()
+			tx.State.Cents = m.GetCents()
 			hallHold.Send(tx, m.GetItem(), &pb.Reservation{Quantity: 1})
 			ticketCharge.Go(tx, payment(tx), ticketCharged)
 			ticketExpire.Schedule(tx, nil, actors.In(time.Hour), actors.Named("expiry"))

@@ -48,7 +48,8 @@ func (w *World) startScenario() (err error) {
 	}
 	env := scenario.Env{Rand: virtual.Stream(w.cfg.Seed, fmt.Sprint("fakes ", w.cfg.Shuffle)), Sleep: Sleep}
 	if b := w.cfg.Backup; b != nil { // a backup's keys are older than its ID
-		env.Prefix, env.Restored = fmt.Sprintf("sim%06x-", xxhash.Sum64String(fmt.Sprint(b.Manifest().GetId()))>>40), true
+		env.Prefix = fmt.Sprintf("sim%06x-", xxhash.Sum64String(fmt.Sprint(b.Manifest().GetId()))>>40)
+		env.Restored = true
 	}
 	s := &scenarioRun{w: w}
 	s.Run, err = scenarios.Start(*w.cfg.Scenario, env, w.cfg.bothReleases())
@@ -70,7 +71,8 @@ func (w *World) startScenario() (err error) {
 		}
 		s.clients = append(s.clients, clients)
 	}
-	s.jumper, w.scenario = w.clients.add(nil), s
+	s.jumper = w.clients.add(nil)
+	w.scenario = s
 	return nil
 }
 
@@ -117,7 +119,8 @@ func (s *scenarioRun) checkBackup() bool {
 		if !inv.Restored {
 			continue
 		}
-		c, name := s.w.Client(), inv.Name+scenarios.OnBackup
+		c := s.w.Client()
+		name := inv.Name + scenarios.OnBackup
 		c.Typical()
 		if seen, err := c.checkPatiently(name, s.protect(inv.Check)); err != nil {
 			s.w.journal.Blame(seen)
@@ -134,7 +137,8 @@ func (s *scenarioRun) setUp() bool {
 		return false
 	}
 	if s.Setup != nil {
-		c, began := s.w.Client(), s.w.scheduler.Now()
+		c := s.w.Client()
+		began := s.w.scheduler.Now()
 		c.Typical()
 		if err := s.protect(s.Setup)(c); err != nil {
 			s.fail("the setup succeeds", c, began, err)
@@ -170,9 +174,11 @@ func (s *scenarioRun) startWorkloads() {
 // work repeats the step of a workload. Each step has its own random numbers, so it makes the same
 // choices when a shrunk run omits the requests of earlier ones.
 func (s *scenarioRun) work(c *Client, load scenario.Workload) {
-	seed, source := c.choices.Uint64(), &rand.PCG{}
+	seed := c.choices.Uint64()
+	source := &rand.PCG{}
 	c.choices = rand.New(source)
-	step, name := s.protect(load.Step), s.nameOf(load)
+	step := s.protect(load.Step)
+	name := s.nameOf(load)
 	for n := 0; c.Running(); n++ {
 		source.Seed(seed, xxhash.Sum64String(fmt.Sprint(n)))
 		pause := time.Millisecond
@@ -180,7 +186,9 @@ func (s *scenarioRun) work(c *Client, load scenario.Workload) {
 			pause += time.Duration(c.choices.ExpFloat64() * float64(stepPause))
 		}
 		c.requests = max(c.requests, n*stepRequests)
-		began, healthy, failures := s.w.scheduler.Now(), s.healthy, s.handlerFailures()
+		began := s.w.scheduler.Now()
+		healthy := s.healthy
+		failures := s.handlerFailures()
 		switch err := step(c); {
 		case err == nil:
 			s.w.committed.Coverage.Steps[name]++

@@ -103,7 +103,8 @@ func failover(t *testing.T, seed uint64, end func(w *World, node int)) []time.Du
 				victim = i
 			}
 		}
-		at, lost = w.Now(), w.Masters(victim)
+		lost = w.Masters(victim)
+		at = w.Now()
 		end(w, victim)
 		w.Sleep(10 * time.Second)
 	})
@@ -156,7 +157,8 @@ func TestMajorityLost(t *testing.T) {
 		c.Only(2)
 		c.Patience(time.Second)
 		_, err := counter.Add.Call(c.Context(), c, "alice", &counterpb.AddRequest{Delta: 1})
-		if code, took := actors.CodeOf(err), w.Now()-began; code != messages.Code_CODE_UNAVAILABLE || took > 2*time.Second {
+		code := actors.CodeOf(err)
+		if took := w.Now() - began; code != messages.Code_CODE_UNAVAILABLE || took > 2*time.Second {
 			t.Errorf("without a majority a call took %v and ended with %v", took, err)
 		}
 		w.Start(1)

@@ -44,7 +44,9 @@ func TestScenario(t *testing.T, n int, s scenario.Scenario, behaviors ...*actors
 	}
 	EachSeed(t, n, func(t *testing.T, cfg Config) {
 		t.Helper()
-		cfg.Scenario, cfg.Behaviors, cfg.Duration = &s, scenarios.Behaviors(s, behaviors), time.Minute
+		cfg.Scenario = &s
+		cfg.Behaviors = scenarios.Behaviors(s, behaviors)
+		cfg.Duration = time.Minute
 		Test(t, cfg, nil)
 	})
 }

@@ -22,7 +22,8 @@ type settler struct {
 
 // settle is [World.Settle].
 func (s *settler) settle() {
-	until, since := s.scheduler.Now()+int64(pendingTime), s.fleet.Clocks.Latest()
+	until := s.scheduler.Now() + int64(pendingTime)
+	since := s.fleet.Clocks.Latest()
 	horizon := func() int64 { return s.fleet.Clocks.Latest() + int64(timersAhead) }
 	if due := s.committed.NextDue(horizon()) - s.fleet.Hosts[0].Clock(); due > 0 {
 		until += min(due, int64(timersAhead))

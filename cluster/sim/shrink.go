@@ -93,7 +93,7 @@ func (s *shrinker) fails(smaller Config) bool {
 
 // failsOnce is fails for one order of events.
 func (s *shrinker) failsOnce(smaller Config) bool {
-	if s.tries <= 0 || !s.until.IsZero() && time.Now().After(s.until) {
+	if s.tries <= 0 || (!s.until.IsZero() && time.Now().After(s.until)) {
 		return false
 	}
 	s.tries--

@@ -26,7 +26,8 @@ func (s *shrinker) reduceScript() {
 			return
 		}
 	}
-	steps, culprit, involved := s.best.script, s.best.culprit, s.best.involved()
+	steps, culprit := s.best.script, s.best.culprit
+	involved := s.best.involved()
 	fails := func(steps []journal.ScriptStep) bool {
 		c := s.cfg
 		c.script = steps

@@ -228,7 +228,8 @@ func lazyCollector() (restore func()) {
 
 // result collects the results of the run.
 func (w *World) result() *Result {
-	j, lines := w.journal, w.journal.Lines()
+	j := w.journal
+	lines := w.journal.Lines()
 	r := &Result{
 		Seed: w.cfg.Seed, Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Virtual: w.Now(), History: w.history,
 		Faults: map[string]int{}, Points: w.fleet.Points.Passed, Failed: w.fleet.Points.Failed, Probes: j.Probes,

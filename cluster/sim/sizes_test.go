@@ -39,7 +39,8 @@ func TestSplitsFollowTheData(t *testing.T) {
 		OwnerLimits: ringowner.Limits{SplitBytes: 8000},
 	}
 	Test(t, cfg, func(w *World) {
-		c, actors := w.Client(), 0
+		c := w.Client()
+		actors := 0
 		for _, stage := range []struct{ actors, groups int }{{30, 3}, {150, 6}, {300, 12}} {
 			for ; actors < stage.actors; actors++ {
 				addOne(c, fmt.Sprintf("%0150d", actors))

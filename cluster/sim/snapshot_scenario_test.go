@@ -28,7 +28,8 @@ func snapshotWorld(seed uint64) Config {
 // network. At the end all replicas are equal, no rows of an unfinished snapshot are left,
 // and no acknowledged operation is lost.
 func TestSnapshotsThroughCrashes(t *testing.T) {
-	crashes, installed, points, list := 0, 0, map[string]int{}, seeds(t, 4)
+	crashes, installed, points := 0, 0, map[string]int{}
+	list := seeds(t, 4)
 	for _, seed := range list {
 		var world *World
 		r := Test(t, snapshotWorld(seed), func(w *World) {
@@ -78,7 +79,8 @@ func crashAmidSnapshots(w *World, c *Client) {
 	case 0:
 		point = "replica.snapshotInstall"
 	case 1:
-		victim, point = (slave+1+r.IntN(w.Nodes()-1))%w.Nodes(), "replica.snapshotPiece"
+		victim = (slave + 1 + r.IntN(w.Nodes()-1)) % w.Nodes()
+		point = "replica.snapshotPiece"
 	}
 	h := w.fleet.Hosts[victim]
 	h.PointFault = &machine.PointFault{Point: point, Countdown: 1 + r.IntN(12)}

@@ -63,10 +63,12 @@ func look(c *Client, key string) int64 {
 func stageDirtyRead(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		c, key := w.Client(), w.KeyIn("counter", 1)
+		c := w.Client()
+		key := w.KeyIn("counter", 1)
 		for range 5 {
 			addOne(c, key)
-			before, master := look(c, key), w.fleet.MasterOf(1).Index
+			before := look(c, key)
+			master := w.fleet.MasterOf(1).Index
 			fast, slow := (master+1)%3, (master+2)%3
 			w.Slow(master, 1, 3000)
 			w.Slow(slow, 1, 3000)
@@ -95,7 +97,8 @@ func stageDirtyRead(seed uint64) (Config, func(w *World)) {
 func stageStaleRead(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		c, key := w.Client(), w.KeyIn("counter", 1)
+		c := w.Client()
+		key := w.KeyIn("counter", 1)
 		for range 5 {
 			addOne(c, key)
 			old := w.fleet.MasterOf(1).Index
@@ -119,7 +122,8 @@ func stageStaleRead(seed uint64) (Config, func(w *World)) {
 func stageOldCopy(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		c, key := w.Client(), w.KeyIn("counter", 1)
+		c := w.Client()
+		key := w.KeyIn("counter", 1)
 		addOne(c, key)
 		master := w.fleet.MasterOf(1).Index
 		away, behind := (master+1)%3, (master+2)%3
@@ -178,7 +182,8 @@ func stageElections(seed uint64) (Config, func(w *World)) {
 			for i := range w.Nodes() {
 				w.Start(i)
 			}
-			for votes, began := w.fleet.Ring.Votes(), w.Now(); w.fleet.Ring.Votes() == votes && w.Now()-began < 3*time.Second; {
+			began := w.Now()
+			for votes := w.fleet.Ring.Votes(); w.fleet.Ring.Votes() == votes && w.Now()-began < 3*time.Second; {
 				w.Sleep(200 * time.Microsecond)
 			}
 			w.Sleep(virtual.Between(w.fleet.Random.Faults, 0, time.Millisecond))

@@ -67,7 +67,8 @@ func stageDistantAttempt(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Partitions: 1, Behaviors: []*actors.Behavior{teller()}}, func(w *World) {
 		w.Finally("stories end", storiesEnded(w))
 		w.Sleep(3 * time.Second)
-		c, old := w.Client(), w.MasterOf(1)
+		c := w.Client()
+		old := w.MasterOf(1)
 		c.Typical()
 		for _, label := range []string{"a", "b", "c"} {
 			// The history records the outcome.

@@ -34,7 +34,8 @@ func (r *Result) Timeline() []string { return causes.Text(r.events()) }
 func (r *Result) Excerpt(lines int) []string { return causes.Excerpt(r.events(), lines) }
 
 func (r *Result) events() []*causes.Event {
-	suspects, partition, until := r.suspects(), journal.Everybody, time.Duration(math.MaxInt64)
+	suspects := r.suspects()
+	partition, until := journal.Everybody, time.Duration(math.MaxInt64)
 	var events []*causes.Event
 	if r.culprit != nil {
 		until = r.culprit.At
@@ -97,8 +98,9 @@ func (r *Result) calls(suspects, involved []actors.ActorID) (events []*causes.Ev
 	// A check or step is about the turns, which repeat most of the calls. Other violations may be about answers.
 	aboutAnswers, counts := r.culprit.Check == nil && r.culprit.Step == nil, map[causes.Rank]int{}
 	for _, op := range slices.Backward(r.History.Ops()) {
-		unexplained, suspect := len(odd) > 0 && op == odd[0], slices.Contains(suspects, op.Actor)
-		if !unexplained && r.isReadOfCheck(op) || op.CallTime > int64(r.culprit.At) || !slices.Contains(involved, op.Actor) {
+		unexplained := len(odd) > 0 && op == odd[0]
+		suspect := slices.Contains(suspects, op.Actor)
+		if (!unexplained && r.isReadOfCheck(op)) || op.CallTime > int64(r.culprit.At) || !slices.Contains(involved, op.Actor) {
 			continue
 		}
 		rank := causes.Context

@@ -129,12 +129,14 @@ func TestBrokenToysAreCaught(t *testing.T) {
 
 func TestSameSeedSameTrace(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
-		a, b := runToy(seed, "", Swarm()), runToy(seed, "", Swarm())
+		a := runToy(seed, "", Swarm())
+		b := runToy(seed, "", Swarm())
 		if a.Trace != b.Trace || a.Events != b.Events {
 			t.Errorf("seed %d: %d events with hash %x, then %d with %x", seed, a.Events, a.Trace, b.Events, b.Trace)
 		}
 	}
-	if a, b := runToy(1, "", Swarm()), runToy(2, "", Swarm()); a.Trace == b.Trace {
+	a := runToy(1, "", Swarm())
+	if b := runToy(2, "", Swarm()); a.Trace == b.Trace {
 		t.Error("two seeds give the same trace")
 	}
 }

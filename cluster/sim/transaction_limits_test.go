@@ -15,7 +15,8 @@ import (
 // The parts of one transaction, or of one read, must not use up the limits that its other parts need.
 func TestLoneTransactionPassesTheSmallestLimits(t *testing.T) {
 	type number = *wrapperspb.Int64Value
-	spread, read := actors.NewCommand[number, number]("cell", "Spread"), actors.NewQuery[number, number]("cell", "Read")
+	spread := actors.NewCommand[number, number]("cell", "Spread")
+	read := actors.NewQuery[number, number]("cell", "Read")
 	cell := actors.Define("cell",
 		actors.On(spread, func(tx *actors.Tx[number], others number) (number, error) {
 			tx.State.Value++

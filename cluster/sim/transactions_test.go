@@ -291,7 +291,7 @@ func stageContention(seed uint64) (Config, func(w *World)) {
 			w.Go(func(c *Client) {
 				c.Typical()
 				for began := w.Now(); began < until; began = w.Now() {
-					if err := step(c); err != nil && actors.RejectionOf(err) == nil || w.Now()-began > time.Second {
+					if err := step(c); (err != nil && actors.RejectionOf(err) == nil) || w.Now()-began > time.Second {
 						w.Fail("a call in a healthy cluster took %v: %v", w.Now()-began, err)
 					}
 				}

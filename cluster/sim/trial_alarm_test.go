@@ -118,7 +118,8 @@ func ringAlarm(tx alarmTx, m *trialpb.RingRequest) (*trialpb.Nothing, error) {
 // ringing is a client that sets and cancels timers.
 func ringing(c *Client) {
 	for c.Running() {
-		key, name := c.Pick("alarm", 6).Key, fmt.Sprintf("t%d", c.rng.IntN(3))
+		key := c.Pick("alarm", 6).Key
+		name := fmt.Sprintf("t%d", c.rng.IntN(3))
 		if c.rng.IntN(4) == 0 {
 			// The history has it, whatever comes of it.
 			_, _ = alarmCancel.Call(c.Context(), c, key, &trialpb.CancelRequest{Name: name, Delete: c.rng.IntN(8) == 0})
@@ -128,7 +129,8 @@ func ringing(c *Client) {
 		m := &trialpb.SetRequest{Name: name, InMs: uint32(c.rng.IntN(3000))}
 		switch c.rng.IntN(12) {
 		case 0, 1:
-			m.EveryMs, m.Policy = uint32(50+c.rng.IntN(2000)), uint32(c.rng.IntN(3))
+			m.EveryMs = uint32(50 + c.rng.IntN(2000))
+			m.Policy = uint32(c.rng.IntN(3))
 			if m.GetPolicy() == 2 {
 				m.EveryMs += 3000 // it may have to make up for ten minutes
 			}

@@ -55,7 +55,8 @@ func stageBacklog(seed uint64) (Config, func(w *World)) {
 	cfg := Config{Seed: seed, SeparateLogs: seed%2 == 0, Behaviors: []*actors.Behavior{sleeper(), counter.Behavior()}, OpsMax: 1 << 30}
 	return cfg, func(w *World) {
 		w.Sleep(8 * time.Second)
-		c, due := w.Client(), w.Now()+5*time.Second
+		c := w.Client()
+		due := w.Now() + 5*time.Second
 		c.Typical()
 		for i := range sleepers {
 			in := &counterpb.AddRequest{Delta: (due - w.Now()).Milliseconds()}

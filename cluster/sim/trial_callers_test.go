@@ -55,7 +55,8 @@ func voting(c *Client) {
 	}
 	for ; c.Running(); c.Think() {
 		// The history records the outcomes.
-		as, key := callers[c.rng.IntN(len(callers))], c.Pick("poll", 2).Key
+		as := callers[c.rng.IntN(len(callers))]
+		key := c.Pick("poll", 2).Key
 		switch n := c.rng.Int64N(1000); n % 8 {
 		case 0:
 			seen := 0 // live queries with other callers wait for the same change

@@ -42,7 +42,8 @@ func routine(schedules ...actors.Option) *actors.Behavior {
 // routines is one of two releases. Of the schedules of the first, the second keeps one, changes the
 // message of one and the times of another, and moves one to another actor.
 func routines(release uint32) []*actors.Behavior {
-	all, period := actors.OnDowntime(actors.All), time.Duration(1+release)*time.Second
+	all := actors.OnDowntime(actors.All)
+	period := time.Duration(1+release) * time.Second
 	return []*actors.Behavior{routine(
 		actors.Schedule(routineRun, "a0", &trialpb.SetRequest{}, actors.Every(3*time.Second), all),
 		actors.Schedule(routineRun, "a0", &trialpb.SetRequest{InMs: release},
@@ -105,7 +106,8 @@ func TestDeclaredScheduleInRollingUpgrade(t *testing.T) {
 	every := func(period time.Duration) []*actors.Behavior {
 		return []*actors.Behavior{alarm(), routine(actors.Schedule(routineRun, id.Key, &trialpb.SetRequest{}, actors.Every(period)))}
 	}
-	unscheduled, withoutKind := []*actors.Behavior{alarm(), routine()}, []*actors.Behavior{alarm()}
+	unscheduled := []*actors.Behavior{alarm(), routine()}
+	withoutKind := []*actors.Behavior{alarm()}
 	Test(t, Config{Seed: 1, Nodes: 3, Partitions: 1, Behaviors: unscheduled}, func(w *World) {
 		w.Sleep(5 * time.Second) // all nodes have started
 		restart := func(node int, program []*actors.Behavior) {

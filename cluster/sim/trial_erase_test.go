@@ -64,7 +64,8 @@ func diary() *actors.Behavior {
 func stageErasures(seed uint64) (Config, func(w *World)) {
 	writing := func(c *Client) {
 		for ; c.Running(); c.Think() {
-			key, other := c.Pick("diary", diaries).Key, wrapperspb.String(c.Pick("diary", diaries).Key)
+			key := c.Pick("diary", diaries).Key
+			other := wrapperspb.String(c.Pick("diary", diaries).Key)
 			if c.rng.IntN(5) == 0 {
 				_, _ = diaryBurn.Call(c.Context(), c, key, other) // the history has the outcome
 			} else {

@@ -41,7 +41,8 @@ func indexTrial() trial {
 }
 
 func (w *World) redeploying(c *Client) {
-	w.nodes.Limits.ScanRows, w.nodes.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
+	w.nodes.Limits.ScanRows = 8 + c.rng.IntN(40)
+	w.nodes.Limits.UnusedIndexTicks = uint64(20 + c.rng.IntN(200))
 	w.deploy(profiles(0))
 	for c.Sleep(5 * time.Second); w.scheduler.Now() < int64(w.cfg.Duration); c.Sleep(virtual.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(profiles(min(c.rng.IntN(6), 3)))
@@ -86,7 +87,8 @@ func editing(c *Client) {
 			state.Email = new(word(c.rng))
 		}
 		if len(id.Key) == 2 {
-			state.Email, state.PendingEmail = nil, strings.Repeat("x", 2000) // replicated as deltas
+			state.Email = nil
+			state.PendingEmail = strings.Repeat("x", 2000) // replicated as deltas
 		}
 		_, _ = setProfile.Call(c.Context(), c, id.Key, state)
 	}

@@ -64,7 +64,8 @@ func ledgerSend(tx ledgerTx, to string, m *trialpb.TakeRequest) {
 		tx.State.Sent = map[string]uint64{}
 	}
 	tx.State.Sent[to]++
-	m.From, m.Number = tx.Actor().Key, tx.State.GetSent()[to]
+	m.From = tx.Actor().Key
+	m.Number = tx.State.GetSent()[to]
 	ledgerTake.Send(tx, to, m, actors.ReplyTo(ledgerTaken), actors.CorrelationID(strconv.FormatUint(m.GetNumber(), 10)),
 		actors.IfRejected(ledgerReturn, &trialpb.ReturnRequest{To: to, Number: m.GetNumber()}))
 }
@@ -78,7 +79,8 @@ func take(tx ledgerTx, m *trialpb.TakeRequest) (*trialpb.TakeReply, error) {
 	case m.GetReject():
 		return nil, actors.Reject("unwanted", "message %d of %s", m.GetNumber(), m.GetFrom())
 	}
-	s, from := tx.State, m.GetFrom()
+	s := tx.State
+	from := m.GetFrom()
 	if tx.From() != (actors.ActorID{Kind: "ledger", Key: from}) {
 		s.Faults = append(s.Faults, fmt.Sprintf("message %d of %s comes from %s", m.GetNumber(), from, tx.From()))
 	}
@@ -186,7 +188,9 @@ func ledgersAgree(w *World) func(c *Client) error {
 				return fmt.Errorf("ledger %s sent %d queries and got %d answers", from, s.GetAsked(), s.GetTold())
 			}
 			for _, to := range slices.Sorted(maps.Keys(s.GetSent())) {
-				took, replied, back := all[to].GetCount()[from], s.GetReplied()[to], s.GetReturned()[to]
+				took := all[to].GetCount()[from]
+				replied := s.GetReplied()[to]
+				back := s.GetReturned()[to]
 				if s.GetSent()[to] != took+back || took != replied {
 					return fmt.Errorf("ledger %s sent %d messages to %s, which took %d; %d replies and %d rejections came back",
 						from, s.GetSent()[to], to, took, replied, back)

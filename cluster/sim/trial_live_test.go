@@ -105,7 +105,8 @@ func posting(c *Client) {
 // waiting runs a command and waits for its result.
 func waiting(c *Client) {
 	for c.Running() {
-		key, s := c.Pick("board", 2).Key, stampOf(c)
+		key := c.Pick("board", 2).Key
+		s := stampOf(c)
 		if _, err := boardRelay.Call(c.Context(), c, key, s); err == nil {
 			newest := int64(0)
 			_, err = boardNewest.WaitUntil(c.Context(), c, key, nil, func(got stamp) bool {
@@ -129,7 +130,8 @@ func changesArrive(w *World) func(c *Client) error {
 	return func(c *Client) error {
 		c.Typical()
 		for i, write := range []actors.Command[stamp, stamp]{boardPost, boardPin, boardPin, boardPost} {
-			key, s := fmt.Sprint("final", i/2), stampOf(c)
+			key := fmt.Sprint("final", i/2)
+			s := stampOf(c)
 			var written time.Duration
 			w.Go(func(writer *Client) {
 				writer.Typical()
@@ -155,7 +157,8 @@ func changesArrive(w *World) func(c *Client) error {
 func stageLiveFromThePast(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: []*actors.Behavior{board()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		c, key := w.Client(), w.KeyIn("board", 1)
+		c := w.Client()
+		key := w.KeyIn("board", 1)
 		c.Patience(3 * time.Second)
 		for range 3 {
 			_, _ = boardPost.Call(c.Context(), c, key, stampOf(c))

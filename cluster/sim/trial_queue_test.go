@@ -65,7 +65,8 @@ func (w *World) burdening(c *Client) {
 	}
 	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, 500*time.Millisecond)) {
 		// The history records the outcomes.
-		key, burst := c.Pick("clerk", 6).Key, &counterpb.AddRequest{Delta: clerkBurst}
+		key := c.Pick("clerk", 6).Key
+		burst := &counterpb.AddRequest{Delta: clerkBurst}
 		switch n := c.rng.IntN(30); {
 		case n == 0:
 			_, _ = clerkPlan.Call(c.Context(), c, key, burst)
@@ -86,7 +87,9 @@ func stageQueues(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Partitions: 1, Behaviors: []*actors.Behavior{clerk(), counter.Behavior()}}, func(w *World) {
 		w.Sleep(5 * time.Second)
 		w.SlowHandlers("clerk", clerkTurn)
-		c, burst, began := w.Client(), &counterpb.AddRequest{Delta: clerkBurst}, w.Now()
+		c := w.Client()
+		burst := &counterpb.AddRequest{Delta: clerkBurst}
+		began := w.Now()
 		c.Typical()
 		var answered []time.Duration
 		for range clerkBurst {

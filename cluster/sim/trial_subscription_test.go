@@ -26,7 +26,8 @@ func subscribed(seed uint64) (Config, func(w *World)) {
 }
 
 func TestSubscriptions(t *testing.T) {
-	probes, list := map[string]int{}, seeds(t, 4)
+	probes := map[string]int{}
+	list := seeds(t, 4)
 	for _, seed := range list {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg, body := subscribed(seed)
@@ -59,7 +60,8 @@ func mirrored(seed uint64) (Config, func(w *World)) {
 }
 
 func TestChangeFeeds(t *testing.T) {
-	probes, list := map[string]int{}, seeds(t, 3)
+	probes := map[string]int{}
+	list := seeds(t, 3)
 	for _, seed := range list {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg, body := mirrored(seed)

@@ -61,7 +61,8 @@ func beginStory(tx tellerTx, m *trialpb.Story) (*trialpb.Nothing, error) {
 		tx.State.Open = map[string]*trialpb.Story{}
 	}
 	tx.State.Started++
-	m.Number, tx.State.Open[m.GetLabel()] = tx.State.GetStarted(), m
+	m.Number = tx.State.GetStarted()
+	tx.State.Open[m.GetLabel()] = m
 	tellerTell.Go(tx, m, tellerDone, actors.Labeled(m.GetLabel()), actors.OnProgress(tellerPart),
 		actors.IfFailed(tellerFailed, &trialpb.Part{Label: m.GetLabel(), Story: m.GetNumber()}))
 	return nil, nil
@@ -73,12 +74,13 @@ func tellerFault(tx tellerTx, format string, args ...any) {
 
 // storyOf returns the open story that a task's turn is about, or nil.
 func storyOf(tx tellerTx, m *trialpb.Part) *trialpb.Story {
-	s, task := tx.State.GetOpen()[m.GetLabel()], tx.Task()
+	s := tx.State.GetOpen()[m.GetLabel()]
+	task := tx.Task()
 	if s.GetNumber() != m.GetStory() {
 		tellerFault(tx, "story %d continues after it has ended or was canceled", m.GetStory())
 		return nil
 	}
-	if task.Label != s.GetLabel() || task.Attempt < max(int(s.GetAttempt()), 1) || s.GetId() != "" && s.GetId() != task.ID {
+	if task.Label != s.GetLabel() || task.Attempt < max(int(s.GetAttempt()), 1) || (s.GetId() != "" && s.GetId() != task.ID) {
 		tellerFault(tx, "story %d was at attempt %d of task %s, and continues with %+v", s.GetNumber(), s.GetAttempt(), s.GetId(), task)
 	}
 	s.Attempt, s.Id = uint32(task.Attempt), task.ID
@@ -191,14 +193,18 @@ func failStory(ctx context.Context, how string) error {
 func telling(c *Client) {
 	for ; c.Running(); c.Sleep(time.Duration(c.rng.IntN(3000)) * time.Millisecond) {
 		// The history records the outcomes.
-		key, s := c.Pick("teller", 6).Key, &trialpb.Story{Label: word(c.rng)}
+		key := c.Pick("teller", 6).Key
+		s := &trialpb.Story{Label: word(c.rng)}
 		if c.rng.IntN(5) == 0 {
 			_, _ = tellerStop.Call(c.Context(), c, key, s)
 			continue
 		}
-		s.Parts, s.Millis, s.Calls = uint32(c.rng.IntN(7)), uint32(c.rng.IntN(3)*c.rng.IntN(400)), c.rng.IntN(3) == 0
+		s.Parts = uint32(c.rng.IntN(7))
+		s.Millis = uint32(c.rng.IntN(3) * c.rng.IntN(400))
+		s.Calls = c.rng.IntN(3) == 0
 		if c.rng.IntN(2) == 0 {
-			s.Failing, s.How = uint32(1+c.rng.IntN(4)), []string{"error", "error", "error", "permanent", "panic", "hang"}[c.rng.IntN(6)]
+			s.Failing = uint32(1 + c.rng.IntN(4))
+			s.How = []string{"error", "error", "error", "permanent", "panic", "hang"}[c.rng.IntN(6)]
 		}
 		_, _ = tellerBegin.Call(c.Context(), c, key, s)
 		if c.rng.IntN(5) == 0 { // the cancellation races with the first report or the result

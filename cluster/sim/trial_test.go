@@ -83,7 +83,8 @@ func trials() []trial {
 // config is the default run of a trial: a minute with all kinds of faults.
 func (tr trial) config(seed uint64) Config {
 	cfg := swarm(seed)
-	cfg.Behaviors, cfg.Duration, cfg.OpsMax = tr.behaviors(), time.Minute, 120
+	cfg.Behaviors = tr.behaviors()
+	cfg.Duration, cfg.OpsMax = time.Minute, 120
 	random := virtual.Stream(cfg.Seed, "limits")
 	cfg.Limits, cfg.CoordinatorLimits = virtual.RandomLimits(random)
 	virtual.DrawMemoryLimits(random, &cfg.Limits)
@@ -144,7 +145,9 @@ func TestTrials(t *testing.T) {
 	testkit.Slow(t)
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
-			probes, crashed, list, ran, replayed := map[string]int{}, "", seeds(t, 8), 0, 0
+			probes, crashed := map[string]int{}, ""
+			list := seeds(t, 8)
+			ran, replayed := 0, 0
 			if os.Getenv("LONG") == "" {
 				list = seeds(t, 1)
 			}

@@ -170,7 +170,8 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 	for _, i := range r.Perm(len(purseKeys) + len(stallKeys))[:size] {
 		m := &trialpb.Deal{Number: 1 + r.Uint64N(1<<40)}
 		if i < len(purseKeys) {
-			m.Kind, m.Key, purses = "purse", purseKeys[i], append(purses, m)
+			m.Kind, m.Key = "purse", purseKeys[i]
+			purses = append(purses, m)
 			amount := r.Int64N(21) - 10
 			m.Amount += amount
 			purses[0].Amount -= amount
@@ -219,7 +220,8 @@ func moneyAddsUp(c *Client) error {
 	queries := []actors.AnyQuery{dealers["stall"].look.Of(stallKeys[0], nil)}
 	for _, key := range purseKeys {
 		q := dealers["purse"].look.Of(key, nil)
-		bound, queries = append(bound, q), append(queries, q)
+		bound = append(bound, q)
+		queries = append(queries, q)
 	}
 	if err := actors.ReadTogether(c.Context(), c, queries...); err != nil {
 		return err
@@ -238,7 +240,8 @@ const guaranteeTotal = "no reader sees a wrong total"
 
 // readPurses reads in one of the ways that the checks know.
 func readPurses(c *Client) {
-	look, key := dealers["purse"].look, purseKeys[c.rng.IntN(len(purseKeys))]
+	look := dealers["purse"].look
+	key := purseKeys[c.rng.IntN(len(purseKeys))]
 	switch c.rng.IntN(6) {
 	case 0, 1:
 		_ = moneyAddsUp(c) // faults may prevent an answer

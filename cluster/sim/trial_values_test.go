@@ -82,7 +82,8 @@ func valuesTrial() trial {
 func usingVaults(c *Client) {
 	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, 400*time.Millisecond)) {
 		// The history records the outcomes.
-		key, n := c.Pick("vault", vaults).Key, wrapperspb.UInt32(c.rng.Uint32())
+		key := c.Pick("vault", vaults).Key
+		n := wrapperspb.UInt32(c.rng.Uint32())
 		switch c.rng.IntN(4) {
 		case 0:
 			_, _ = vaultFill.Call(c.Context(), c, key, n)
@@ -107,7 +108,8 @@ func (w *World) damaging(c *Client) {
 			if flipped {
 				w.journal.Probe(probeValueRepaired)
 			}
-			victim, flipped = w.fleet.Hosts[c.rng.IntN(len(w.fleet.Hosts))], false
+			victim = w.fleet.Hosts[c.rng.IntN(len(w.fleet.Hosts))]
+			flipped = false
 		}
 		if !flipped && !w.faults.Over() && victim.Disk.Engine() != nil {
 			flipped = w.damageVault(victim, c.Pick("vault", vaults).Key)
@@ -176,7 +178,8 @@ func stageHiddenDamage(seed uint64) (Config, func(w *World)) {
 	return cfg, func(w *World) {
 		w.Finally(damageRepaired, noDamageLeft(w))
 		w.Sleep(5 * time.Second)
-		c, sums := w.Client(), map[string]uint32{}
+		c := w.Client()
+		sums := map[string]uint32{}
 		c.Typical()
 		for i := range vaults {
 			sum, err := vaultFill.Call(c.Context(), c, fmt.Sprint(i), wrapperspb.UInt32(uint32(i)))

@@ -214,7 +214,8 @@ func trips(version uint32, first tripCode) []*actors.Behavior {
 	}
 	current := first
 	if version > 1 {
-		current, options = soundTrip, append(options, workflow.KeepVersion(1, first.run))
+		current = soundTrip
+		options = append(options, workflow.KeepVersion(1, first.run))
 	}
 	return []*actors.Behavior{
 		workflow.Define(trip, current.run, options...), workflow.Define(leg, runLeg, workflow.Retention(time.Minute)), desk(),
@@ -225,7 +226,8 @@ func trips(version uint32, first tripCode) []*actors.Behavior {
 func traveling(c *Client) {
 	ctx := c.Context()
 	for n := 0; c.Running(); n++ {
-		id, in := fmt.Sprint("t", c.Index(), ".", n), wrapperspb.Int64(c.rng.Int64N(tripPlans+tripPlans/4)-tripPlans/4)
+		id := fmt.Sprint("t", c.Index(), ".", n)
+		in := wrapperspb.Int64(c.rng.Int64N(tripPlans+tripPlans/4) - tripPlans/4)
 		_, _ = trip.Start(ctx, c, id, in)
 		for range c.rng.IntN(6) {
 			c.Sleep(virtual.Between(c.rng, 0, 1500*time.Millisecond))

@@ -77,7 +77,8 @@ func (w *World) AwaitPlaced(limit time.Duration) (took time.Duration, placed boo
 // AwaitReady waits until a node has all its replicas, so that the next one may be stopped.
 // It reports whether that happened in time.
 func (w *World) AwaitReady(at int, limit time.Duration) bool {
-	began, ready := w.scheduler.Now(), false
+	began := w.scheduler.Now()
+	ready := false
 	for !ready && w.scheduler.Now()-began < int64(limit) {
 		w.fleet.Hosts[at].AskStatus(func(s *node.Status) {
 			ready = s.ClusterID != "" && s.Waiting == "" && s.Lacks == ""

@@ -91,7 +91,8 @@ func (wa *Watcher) check(list *messages.EventList) {
 		wa.env.journal.Violate("watchers never go back", "partition %d: from %v to %v", wa.partition, wa.after, list.GetNext())
 	}
 	wa.Seen += len(got)
-	wa.after, wa.answeredAt = list.GetNext(), wa.env.scheduler.Now()
+	wa.after = list.GetNext()
+	wa.answeredAt = wa.env.scheduler.Now()
 }
 
 // committed returns the matching events after one position and up to another.

@@ -263,8 +263,8 @@ func TestEndlessRunsAreCanceled(t *testing.T) {
 
 func TestRunsOfSchedulesAndBehaviorsAreChecked(t *testing.T) {
 	testkit.Slow(t)
-	apply, decided := actors.NewCommand[integer, integer]("clerk", "Apply"),
-		actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
+	apply := actors.NewCommand[integer, integer]("clerk", "Apply")
+	decided := actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
 	cfg := tiny(
 		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Task(r, "score", score, m).Get() },
 			workflow.Schedule("often", wrapperspb.Int64(1), actors.Every(5*time.Second))),

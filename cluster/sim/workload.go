@@ -62,7 +62,8 @@ func (c *Client) Pick(kind string, n int) actors.ActorID {
 		c.env.keys[kind] = k
 	}
 	for len(k.uses) < n {
-		k.uses, k.generation = append(k.uses, 0), append(k.generation, 0)
+		k.uses = append(k.uses, 0)
+		k.generation = append(k.generation, 0)
 	}
 	i := c.choices.IntN(n)
 	if k.uses[i] >= c.env.cfg.OpsMax {

@@ -80,7 +80,8 @@ func TestRegions(t *testing.T) {
 			}
 			w.await(30*time.Second, "all masters in c", func() bool { return w.mastersAreIn(2) })
 			w.Sleep(5 * time.Second)
-			elections, replicas := len(w.fleet.Ring.Masters.List), w.Table().GetNextReplicaId()
+			elections := len(w.fleet.Ring.Masters.List)
+			replicas := w.Table().GetNextReplicaId()
 			w.Sleep(20 * time.Second)
 			if n := len(w.fleet.Ring.Masters.List) - elections; n > 0 {
 				w.Fail("%d new masters without a fault", n)

@@ -92,7 +92,8 @@ func TestBallastFollowsTheLog(t *testing.T) {
 			t.Errorf("an empty store reserves %d bytes", empty)
 		}
 		fill(t, s) // no time passes
-		if got, log := disk.ballast.Load(), int64(s.engine.db.Metrics().WAL.Size); got < log+ballastMin-ballastStep {
+		got := disk.ballast.Load()
+		if log := int64(s.engine.db.Metrics().WAL.Size); got < log+ballastMin-ballastStep {
 			t.Errorf("%d bytes are reserved for a log of %d", got, log)
 		}
 		pass(t, time.Minute)

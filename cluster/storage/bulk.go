@@ -41,7 +41,8 @@ func (e *Engine) temporaryPath() string {
 
 // then runs a step in the background, after the earlier ones.
 func (b *bulk) then(step func()) {
-	before, idle := b.idle, make(chan struct{})
+	before := b.idle
+	idle := make(chan struct{})
 	b.idle = idle
 	go func() {
 		defer close(idle)

@@ -122,7 +122,9 @@ func TestBulkNeedsNoHardLinks(t *testing.T) {
 
 func TestUnsubmittedBulksLeaveNothing(t *testing.T) {
 	s := open(t, Config{Dir: t.TempDir()})
-	discarded, forgotten, empty := s.NewBulk(), s.NewBulk(), s.NewBulk()
+	discarded := s.NewBulk()
+	forgotten := s.NewBulk()
+	empty := s.NewBulk()
 	addTo(t, discarded, put("k1", ""))
 	discarded.Discard()
 	await(t, discarded.(*bulk).idle)

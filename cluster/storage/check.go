@@ -90,7 +90,8 @@ func (c *check) step(ctx context.Context, pace func(bytes int) error) (passEnded
 		if c.bytes.Load()-c.savedAt < progressBytes {
 			return nil
 		}
-		c.saved, c.savedAt = true, c.bytes.Load()
+		c.saved = true
+		c.savedAt = c.bytes.Load()
 		return e.db.Set(progressKey(), []byte(name), pebble.Sync)
 	})
 	if err != nil || len(c.pending) > 0 {
@@ -143,7 +144,8 @@ func (c *check) beginPass(ctx context.Context) error {
 		return err
 	}
 	c.pending = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name <= string(last) })
-	c.running, c.saved, c.savedAt = true, saved, c.bytes.Load()
+	c.running, c.saved = true, saved
+	c.savedAt = c.bytes.Load()
 	return nil
 }
 

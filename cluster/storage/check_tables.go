@@ -165,11 +165,13 @@ func (t *tableRepair) excise(r lostRange) error {
 		if info == nil {
 			return cmp.Or(err, t.failure.err())
 		}
-		from, to := minKey(r.From, info.Bounds.Start), maxKey(r.To, successor(info.Bounds.End.Key))
-		if bytes.Equal(from, r.From) && bytes.Equal(to, r.To) || !replicated(from) {
+		from := minKey(r.From, info.Bounds.Start)
+		to := maxKey(r.To, successor(info.Bounds.End.Key))
+		if (bytes.Equal(from, r.From) && bytes.Equal(to, r.To)) || !replicated(from) {
 			return err
 		}
-		r.From, r.To = bytes.Clone(from), to
+		r.From = bytes.Clone(from)
+		r.To = to
 	}
 }
 
@@ -179,7 +181,8 @@ func successor(key []byte) []byte { return slices.Concat(key, []byte{0}) }
 // damagedKeys returns a range that covers a table's damage; nil if the file's damage is outside the table. The range includes
 // the intact rows next to damaged blocks, so that no seek from outside ends in such a block.
 func (t *tableRepair) damagedKeys(table pebble.SSTableInfo) (from, to []byte) {
-	lower, upper := bytes.Clone(table.Smallest.UserKey), bytes.Clone(table.Largest.UserKey)
+	lower := bytes.Clone(table.Smallest.UserKey)
+	upper := bytes.Clone(table.Largest.UserKey)
 	if !table.Largest.IsExclusiveSentinel() {
 		upper = successor(upper)
 	}

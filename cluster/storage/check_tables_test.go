@@ -256,7 +256,8 @@ func TestLostBlocksCostOnlyTheirRows(t *testing.T) {
 			s = openAt(t, disk.Crash(0, nil).FS(), repairFormat)
 			readDamage(t, s, tableKey(401))
 			outside := slices.DeleteFunc(tablePuts(2), func(op rows.Op) bool { return lost[0].Overlaps(op.Key, successor(op.Key)) })
-			if forward, back := readAround(t, s, 2, false), readAround(t, s, 2, true); forward != len(outside) || back != len(outside) {
+			forward := readAround(t, s, 2, false)
+			if back := readAround(t, s, 2, true); forward != len(outside) || back != len(outside) {
 				t.Errorf("scans find %d and %d of the %d rows outside the damage", forward, back, len(outside))
 			}
 			inside := slices.DeleteFunc(tablePuts(2), func(op rows.Op) bool { return !lost[0].Overlaps(op.Key, successor(op.Key)) })

@@ -90,7 +90,8 @@ func TestPowerLossKeepsAcknowledgedWrites(t *testing.T) {
 		keep := int(seed%3) * 50 // percentage of the unsynced data that survives
 		t.Run(fmt.Sprintf("seed=%d/keep=%d", seed, keep), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
-			disk, from := NewDisk(), 0
+			disk := NewDisk()
+			from := 0
 			for range 4 { // four power losses in a row
 				disk, from = liveUntilPowerLoss(t, disk, from, keep, rng)
 			}
@@ -108,7 +109,8 @@ func liveUntilPowerLoss(t *testing.T, disk *Disk, from, keep int, rng *rand.Rand
 	}
 	var durable atomic.Int64
 	durable.Store(int64(from))
-	crashAt, n := make(chan struct{}), 50+rng.IntN(800)
+	crashAt := make(chan struct{})
+	n := 50 + rng.IntN(800)
 	at := rng.IntN(n)
 	done := make(chan error, n)
 	for i := range n {

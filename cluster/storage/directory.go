@@ -44,7 +44,7 @@ func prepare(fsys FS, dir string) error {
 		}
 		return nil
 	}
-	if errors.Is(err, syscall.ENOTDIR) || err == nil && !info.IsDir() {
+	if errors.Is(err, syscall.ENOTDIR) || (err == nil && !info.IsDir()) {
 		return &Error{Kind: NotOurs, Dir: dir, What: "the path is not a directory", Next: nextEmpty}
 	}
 	if err != nil {

@@ -69,7 +69,8 @@ func TestFirstLogFailureIsFinal(t *testing.T) {
 		{"write", isLogWrite},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			disk, fatal := NewDisk(), newFatals()
+			disk := NewDisk()
+			fatal := newFatals()
 			fault := &injector{err: syscall.EIO, match: test.match}
 			s := open(t, Config{FS: errorfs.Wrap(disk.FS(), fault), OnFatal: fatal.call})
 			if err := write(t, s, true, put("k0", "")); err != nil {
@@ -112,7 +113,8 @@ func TestFirstLogFailureIsFinal(t *testing.T) {
 // on its disk. Otherwise the other nodes would consider the disk outdated.
 func wantNumberKept(t *testing.T, failed, again *Store) {
 	t.Helper()
-	if told, has := failed.Synced(), again.SyncedAtStart(); told > has {
+	told := failed.Synced()
+	if has := again.SyncedAtStart(); told > has {
 		t.Errorf("the store reported synced write %d, but its disk has only %d", told, has)
 	}
 }
@@ -132,12 +134,13 @@ func TestBackgroundFailureIsReported(t *testing.T) {
 			return op.Kind == errorfs.OpFileWrite && strings.HasSuffix(op.Path, ".sst")
 		}},
 		{"log creation", func(op errorfs.Op) bool {
-			return op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log") ||
+			return (op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log")) ||
 				op.Kind == errorfs.OpReuseForWrite
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			disk, fatal := NewDisk(), newFatals()
+			disk := NewDisk()
+			fatal := newFatals()
 			fault := &injector{err: syscall.EIO, match: test.match}
 			s := open(t, Config{FS: errorfs.Wrap(disk.FS(), fault), OnFatal: fatal.call, MemTableBytes: 256 << 10})
 			if err := write(t, s, true, put("k0", "")); err != nil {
@@ -174,7 +177,8 @@ func TestBackgroundFailureIsReported(t *testing.T) {
 
 func TestFullDiskKeepsAcknowledgedWrites(t *testing.T) {
 	for n := range 60 { // the disk is full from the n-th write on
-		disk, fatal := NewDisk(), newFatals()
+		disk := NewDisk()
+		fatal := newFatals()
 		left := atomic.Int64{}
 		left.Store(int64(n))
 		fault := &injector{err: syscall.ENOSPC, match: func(op errorfs.Op) bool {

@@ -23,7 +23,8 @@ func TestFaultyDiskEndsTheStore(t *testing.T) {
 		{"failing", DiskFaults{Failing: true}, syscall.EIO},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			disk, fatal := NewFaultyDisk(), make(chan error, 1)
+			disk := NewFaultyDisk()
+			fatal := make(chan error, 1)
 			cfg := Config{
 				Dir: filepath.Join(t.TempDir(), "store"), FS: disk, Logger: slog.New(slog.DiscardHandler),
 				OnFatal: func(err error) { fatal <- err },

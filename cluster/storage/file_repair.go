@@ -70,7 +70,7 @@ func (r *fileRepair) removeDamagedOptions(opts *pebble.Options) {
 		}
 		path := fsys.PathJoin(r.failure.dir, name)
 		text, err := readFile(fsys, path)
-		damaged := errors.Is(err, syscall.EIO) || err == nil && opts.CheckCompatibility(r.failure.dir, string(text)) != nil
+		damaged := errors.Is(err, syscall.EIO) || (err == nil && opts.CheckCompatibility(r.failure.dir, string(text)) != nil)
 		if damaged && fsys.Remove(path) == nil {
 			_ = syncDir(opts.FS, r.failure.dir) // the breaker records a failure
 			r.damage.noteRepair(name, "the program")

@@ -221,12 +221,13 @@ func (e *Engine) known(versionRow []byte) (*messages.Identity, error) {
 
 // unknown creates the identity of a store without a version row, which must be empty.
 func (e *Engine) unknown() (*messages.Identity, error) {
-	full, ours := errors.New("not empty"), false
+	full := errors.New("not empty")
+	ours := false
 	err := e.Scan(nil, []byte{prefixEnd}, func(key, _ []byte) error {
 		ours = key[0] >= prefixNode && key[0] < prefixUnused
 		return full
 	})
-	if ours || err == nil && e.hadTables {
+	if ours || (err == nil && e.hadTables) {
 		return nil, &Error{Kind: Corrupt, Dir: e.cfg.Dir, What: "the store is corrupt: its version row is missing", Next: nextReplace}
 	}
 	if errors.Is(err, full) {

@@ -59,7 +59,8 @@ func TestViolatedInvariantStopsTheStore(t *testing.T) {
 		}, "has -1 readers"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			disk, fatal := NewDisk(), newFatals()
+			disk := NewDisk()
+			fatal := newFatals()
 			s := openWithValues(t, Config{FS: disk.FS(), OnFatal: fatal.call}, 1<<20)
 			must(t, write(t, s, true, put("k0", "kept")))
 

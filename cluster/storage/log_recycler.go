@@ -60,7 +60,8 @@ func (r *logRecycler) exchange(name string) string {
 	}
 	delete(r.own, name)
 	if info, err := r.Stat(name); err == nil && uint64(info.Size()) > r.spareBytes {
-		name, r.spare, r.spareBytes = r.spare, name, uint64(info.Size())
+		r.spareBytes = uint64(info.Size())
+		name, r.spare = r.spare, name
 	}
 	return name
 }

@@ -67,10 +67,10 @@ func (t *tableDamages) first(version uint64, from, to []byte, back bool) (first 
 	for _, ranges := range [...][]lostRange{d.Lost, d.ended} {
 		for i := range ranges {
 			r := &ranges[i]
-			if r.ended != 0 && r.ended <= version || !r.damage().Overlaps(from, to) {
+			if (r.ended != 0 && r.ended <= version) || !r.damage().Overlaps(from, to) {
 				continue
 			}
-			if first == nil || !back && bytes.Compare(r.From, first.From) < 0 || back && bytes.Compare(r.To, first.To) > 0 {
+			if first == nil || (!back && bytes.Compare(r.From, first.From) < 0) || (back && bytes.Compare(r.To, first.To) > 0) {
 				first = r
 			}
 		}
@@ -91,7 +91,8 @@ func (t *tableDamages) after(writes []*rows.Write) *tableDamage {
 	if d := t.current.Load(); d == nil || len(d.Lost) == 0 {
 		return nil
 	}
-	next, changed := t.get(), false
+	next := t.get()
+	changed := false
 	next.version++
 	for _, w := range writes {
 		for i := range w.Ops {
@@ -121,7 +122,8 @@ func (d *tableDamage) end(from, to []byte) (changed bool) {
 		if bytes.Compare(to, r.To) < 0 {
 			lost = append(lost, lostRange{From: ended.To, To: r.To, Cause: r.Cause})
 		}
-		d.ended, changed = append(slices.Clip(d.ended), ended), true
+		d.ended = append(slices.Clip(d.ended), ended)
+		changed = true
 	}
 	d.Lost = lost
 	return changed
@@ -132,7 +134,8 @@ func (d *tableDamage) add(added lostRange) {
 	d.Lost = slices.DeleteFunc(slices.Clone(d.Lost), func(r lostRange) bool {
 		overlaps := r.damage().Overlaps(added.From, added.To)
 		if overlaps {
-			added.From, added.To = minKey(r.From, added.From), maxKey(r.To, added.To)
+			added.From = minKey(r.From, added.From)
+			added.To = maxKey(r.To, added.To)
 		}
 		return overlaps
 	})

@@ -230,7 +230,8 @@ func damage(t *testing.T, dir, part string) {
 			t.Fatal(err)
 		}
 		if len(content) > len(data) {
-			path, data = filepath.Join(dir, entry.Name()), content
+			path = filepath.Join(dir, entry.Name())
+			data = content
 		}
 	}
 	data[len(bytes.TrimRight(data, "\x00"))/3] ^= 0x55

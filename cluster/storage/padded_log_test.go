@@ -43,7 +43,8 @@ func TestPaddedLogSurvivesPowerLosses(t *testing.T) {
 	}
 	var mu sync.Mutex
 	var crashes []crash
-	acked, rng := first, rand.New(rand.NewPCG(1, 1))
+	acked := first
+	rng := rand.New(rand.NewPCG(1, 1))
 	s := open(t, Config{FS: errorfs.Wrap(disk.FS(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		mu.Lock()
 		defer mu.Unlock()

@@ -185,7 +185,7 @@ func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
 		}
 	}
 	for _, name := range names {
-		if number, isLog := logNumber(name); isLog && number < newest ||
+		if number, isLog := logNumber(name); (isLog && number < newest) ||
 			strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".dbtmp") {
 			doomed = append(doomed, name)
 		}

@@ -68,7 +68,8 @@ func (p *purge) purgeSection(ctx context.Context, s section, newest pebble.SeqNu
 				return false, err
 			}
 			deleted = deleted || tombstone
-			s.from, s.to = minKey(s.from, table.Smallest.UserKey), maxKey(s.to, table.Largest.UserKey)
+			s.from = minKey(s.from, table.Smallest.UserKey)
+			s.to = maxKey(s.to, table.Largest.UserKey)
 		}
 		if err := cmp.Or(p.engine.db.Compact(ctx, s.from, s.to, false), p.engine.Err()); err != nil {
 			return false, err
@@ -91,7 +92,8 @@ func maxKey(a, b []byte) []byte { return slices.MaxFunc([][]byte{a, b}, bytes.Co
 // newest, and returns these tables.
 func (p *purge) compactDown(ctx context.Context, s section, newest pebble.SeqNum) ([]pebble.SSTableInfo, error) {
 	unaffected := func(t pebble.SSTableInfo) bool {
-		from, to := maxKey(s.from, t.Smallest.UserKey), minKey(s.to, t.Largest.UserKey)
+		from := maxKey(s.from, t.Smallest.UserKey)
+		to := minKey(s.to, t.Largest.UserKey)
 		return t.SmallestSeqNum > newest || bytes.Compare(from, to) > 0 || !p.overlaps(from, to)
 	}
 	for {
@@ -130,7 +132,8 @@ func (p *purge) touch(table pebble.SSTableInfo) (deleted bool, err error) {
 	var key, value []byte
 	if it.First() {
 		value, err = it.ValueAndErr()
-		key, value = bytes.Clone(it.Key()), bytes.Clone(value)
+		key = bytes.Clone(it.Key())
+		value = bytes.Clone(value)
 	}
 	err = cmp.Or(errors.Join(err, it.Close()), e.Err())
 	if err != nil {

@@ -46,7 +46,8 @@ func secretIn(t *testing.T, disk *Disk, keepPercent int) string {
 
 func TestPurgeLeavesNoTrace(t *testing.T) {
 	testkit.Slow(t)
-	key, kept := rowOf(2, 7, secret), rowOf(2, 7, "bob")
+	key := rowOf(2, 7, secret)
+	kept := rowOf(2, 7, "bob")
 	large := append(noise(1, 40<<10), secret...)
 	toBottom := func(t *testing.T, s *Store) {
 		must(t, s.engine.db.Compact(t.Context(), []byte{0}, []byte{prefixEnd}, false))
@@ -143,7 +144,8 @@ func actorRows(t *testing.T, s *Store) (all []byte) {
 }
 
 func TestPurgeWaitsForSnapshots(t *testing.T) {
-	disk, key := NewDisk(), rowOf(0, 7, "alice")
+	disk := NewDisk()
+	key := rowOf(0, 7, "alice")
 	s := openWithValues(t, Config{FS: disk.FS(), MemTableBytes: 1 << 20}, 128<<10)
 	must(t, write(t, s, true, put(key, secret)))
 	older := s.Snapshot()
@@ -213,7 +215,8 @@ func TestPowerLossDuringPurgesKeepsWrites(t *testing.T) {
 // must not survive without it.
 func TestPowerLossWhileTheManifestChanges(t *testing.T) {
 	var losses []*Disk
-	disk, rng := NewDisk(), rand.New(rand.NewPCG(1, 2))
+	disk := NewDisk()
+	rng := rand.New(rand.NewPCG(1, 2))
 	cut := &injector{match: func(op errorfs.Op) bool {
 		if op.Kind.ReadOrWrite() == errorfs.OpIsWrite && strings.Contains(op.Path, "marker.manifest") {
 			for range 10 {
@@ -241,7 +244,8 @@ func inScope(key []byte) []byte { return rows.Key(rows.Space(0, 7), key) }
 func (h *replicaHistory) purged(t *testing.T, rng *rand.Rand) (losses []powerLoss) {
 	var durable atomic.Int64
 	var mu sync.Mutex
-	disk, chance := NewDisk(), rand.New(rand.NewPCG(rng.Uint64(), 2))
+	disk := NewDisk()
+	chance := rand.New(rand.NewPCG(rng.Uint64(), 2))
 	cut := &injector{match: func(op errorfs.Op) bool {
 		mu.Lock()
 		defer mu.Unlock()
@@ -267,7 +271,8 @@ func (h *replicaHistory) purged(t *testing.T, rng *rand.Rand) (losses []powerLos
 			}
 			if op.Splice != nil && op.Splice.Source != nil {
 				splice, source := *op.Splice, *op.Splice.Source
-				source.Key, splice.Source, op.Splice = inScope(source.Key), &source, &splice
+				splice.Source, op.Splice = &source, &splice
+				source.Key = inScope(source.Key)
 			}
 		}
 		sync := rng.IntN(4) == 0

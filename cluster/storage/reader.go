@@ -41,7 +41,7 @@ func (r *Reader) open() (err error) {
 	e.failure.fs = fsys
 	e.parity = parity.New(fsys, parityHost{e})
 	found, err := pebble.Peek(dir, fsys)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !found.Exists {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && !found.Exists) {
 		return &Error{Kind: NotOurs, Dir: dir, What: "there is no store", Next: "use the data directory of a node"}
 	}
 	if err != nil {

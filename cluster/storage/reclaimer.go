@@ -89,7 +89,8 @@ func (r *reclaimer) round(ctx context.Context) (err error) {
 }
 
 func (r *reclaimer) flush(ctx context.Context) error {
-	r.flushedAt, r.unflushed = time.Now(), 0
+	r.flushedAt = time.Now()
+	r.unflushed = 0
 	return r.engine.flush(ctx)
 }
 

@@ -23,7 +23,8 @@ func fileBytes(t *testing.T, s *Store, suffix string) (count int, total int64) {
 	}
 	for _, name := range names {
 		if info, err := fs.Stat(fs.PathJoin(dir, name)); err == nil && strings.HasSuffix(name, suffix) {
-			count, total = count+1, total+info.Size()
+			count++
+			total += info.Size()
 		}
 	}
 	return count, total

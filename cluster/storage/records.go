@@ -44,7 +44,9 @@ func parseChunk(b []byte, log uint32) (c chunk) {
 	if len(b) < manifestHeader {
 		return c
 	}
-	sum, length, kind := binary.LittleEndian.Uint32(b), int(binary.LittleEndian.Uint16(b[4:])), b[6]
+	sum := binary.LittleEndian.Uint32(b)
+	length := int(binary.LittleEndian.Uint16(b[4:]))
+	kind := b[6]
 	header := manifestHeader
 	switch {
 	case kind == 0 || kind > lastType || (kind < firstLogType) != (log == 0):

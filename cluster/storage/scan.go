@@ -114,7 +114,8 @@ func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator) error {
 			}
 			value = buffer
 		}
-		s.last, s.visited, s.visiting = append(s.last[:0], it.Key()...), true, true
+		s.last = append(s.last[:0], it.Key()...)
+		s.visited, s.visiting = true, true
 		s.result = s.visit(it.Key(), value)
 		s.visiting = false
 		if s.result != nil {

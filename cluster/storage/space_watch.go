@@ -51,7 +51,8 @@ func (s *Store) Space() Space { return *s.space.latest.Load() }
 func (w *spaceWatch) start(e *Engine) {
 	ctx, cancel := context.WithCancel(context.Background())
 	w.engine, w.reclaimer.engine, w.cancel = e, e, cancel
-	w.full, w.grown = make(chan struct{}, 1), make(chan struct{}, 1)
+	w.full = make(chan struct{}, 1)
+	w.grown = make(chan struct{}, 1)
 	w.latest.Store(&Space{})
 	w.deleted.Store(true) // before this start
 	if !e.cfg.DisableCompactions {
@@ -103,7 +104,8 @@ func (w *spaceWatch) measure() (err error) {
 	if disk.TotalBytes == 0 {
 		return vfs.ErrUnsupported // some network file systems report no size
 	}
-	logged, m := e.counts.bytes.Load(), e.db.Metrics()
+	logged := e.counts.bytes.Load()
+	m := e.db.Metrics()
 	u := usage{
 		free: disk.AvailBytes, total: disk.TotalBytes, tables: m.Table.Local.LiveSize + e.values.log.Bytes(), unflushed: m.WAL.Size,
 		compacting: uint64(max(0, m.Compact.InProgressBytes)), memTable: uint64(e.cfg.MemTableBytes),

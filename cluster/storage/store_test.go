@@ -120,7 +120,8 @@ func TestScanReturnsVisitError(t *testing.T) {
 	if err := write(t, s, false, put("k1", ""), put("k2", "")); err != nil {
 		t.Fatal(err)
 	}
-	enough, visits := errors.New("enough"), 0
+	enough := errors.New("enough")
+	visits := 0
 	err := s.Scan([]byte("k"), []byte("l"), func(_, _ []byte) error { visits++; return enough })
 	if !errors.Is(err, enough) || visits != 1 {
 		t.Errorf("Scan = %v after %d visits, want %v after 1", err, visits, enough)
@@ -143,7 +144,8 @@ func TestSnapshotIsStable(t *testing.T) {
 	if err := write(t, s, false, put("k1", "old")); err != nil {
 		t.Fatal(err)
 	}
-	view, left := s.Snapshot(), s.Snapshot()
+	view := s.Snapshot()
+	left := s.Snapshot()
 	if err := write(t, s, false, put("k1", "new"), put("k2", "")); err != nil {
 		t.Fatal(err)
 	}

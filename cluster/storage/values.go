@@ -44,7 +44,8 @@ func (e *Engine) openValues() (err error) {
 // close ignores errors, because every value that a row refers to was synced.
 func (v *values) close() {
 	if v.log != nil {
-		_, _ = v.writer.Close(), v.log.Close()
+		_ = v.writer.Close()
+		_ = v.log.Close()
 	}
 }
 

@@ -38,8 +38,10 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 		}
 		entries = append(entries, entry)
 		for range rng.IntN(4) {
-			op, source := rows.Op{Key: fmt.Appendf(nil, "krow%d", rng.IntN(40))}, entries[max(0, n-rng.IntN(10))]
-			from, length := rng.IntN(2<<10), 1<<10+rng.IntN(5<<10)
+			op := rows.Op{Key: fmt.Appendf(nil, "krow%d", rng.IntN(40))}
+			source := entries[max(0, n-rng.IntN(10))]
+			from := rng.IntN(2 << 10)
+			length := 1<<10 + rng.IntN(5<<10)
 			switch rng.IntN(6) {
 			case 0:
 				op.Kind = rows.Delete
@@ -63,7 +65,8 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 				maps.DeleteFunc(state, func(k, _ string) bool { return k >= string(op.Key) && k < string(op.Value) })
 			}
 		}
-		h.writes, h.states = append(h.writes, ops), append(h.states, state)
+		h.writes = append(h.writes, ops)
+		h.states = append(h.states, state)
 	}
 	return h
 }
@@ -103,7 +106,9 @@ func testPowerLosses(t *testing.T, first, end uint64) {
 	for seed := first; seed < end; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
-			h, disk, from := newReplicaHistory(rng, 180), NewDisk(), 0
+			h := newReplicaHistory(rng, 180)
+			disk := NewDisk()
+			from := 0
 			for round := 1; round <= 3; round++ {
 				for _, loss := range h.live(t, disk, from, 60*round, rng) {
 					s := open(t, Config{FS: loss.disk.FS(), MemTableBytes: 1 << 20})
@@ -146,7 +151,8 @@ func (h *replicaHistory) live(t *testing.T, disk *Disk, from, to int, rng *rand.
 
 	ctx, stop := context.WithCancel(t.Context())
 	var others sync.WaitGroup
-	sweeps, reads := make(chan struct{}, 1), make(chan struct{}, 1)
+	sweeps := make(chan struct{}, 1)
+	reads := make(chan struct{}, 1)
 	others.Go(func() {
 		for range sweeps {
 			if _, err := s.engine.values.collector.Sweep(ctx); err != nil {

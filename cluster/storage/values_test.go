@@ -97,7 +97,8 @@ func TestValueFilesWaitForTheirFormat(t *testing.T) {
 
 // A log entry of many small turns has this form.
 func TestValueWithASmallSpliceStaysWithItsRow(t *testing.T) {
-	s, data := openWithValues(t, Config{FS: Memory()}, 1<<20), noise(1, 100<<10)
+	s := openWithValues(t, Config{FS: Memory()}, 1<<20)
+	data := noise(1, 100<<10)
 	must(t, write(t, s, true, rows.Op{Key: []byte("entry"), Value: data, Splice: &rows.Splice{Data: []byte("head")}}))
 	if size := s.engine.values.log.Bytes(); size != 0 {
 		t.Errorf("the value files have %d bytes", size)
@@ -124,7 +125,8 @@ func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := openWithValues(t, Config{FS: Memory()}, 1<<20)
 			must(t, write(t, s, true, putLarge("entry", slices.Concat(entry.Head, entry.Data))))
-			before, value := s.engine.values.log.Bytes(), slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
+			before := s.engine.values.log.Bytes()
+			value := slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
 			splice := &rows.Splice{At: 1, Data: test.data[100 : 100+size], Source: test.source, From: test.from}
 			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: []byte("<>"), Splice: splice},
 				rows.Op{Kind: rows.Delete, Key: entry.Key}))

@@ -32,7 +32,7 @@ func (r *fileRepair) verify() (mark, error) {
 	if err != nil {
 		return mark{}, err
 	}
-	if manifest.number > marked.number || manifest.number == marked.number && intact > marked.length {
+	if manifest.number > marked.number || (manifest.number == marked.number && intact > marked.length) {
 		logs = nil // the manifest has changed since, so the logs may have been deleted
 	}
 	names, err := fsys.List(dir)

@@ -18,7 +18,7 @@ func TestNumbersOfSyncedWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := s.SyncedAtStart(); got < newest || life == 0 && got != 0 {
+		if got := s.SyncedAtStart(); got < newest || (life == 0 && got != 0) {
 			t.Fatalf("start %d begins at number %d; %d was durable", life, got, newest)
 		}
 		if s.Synced() <= s.SyncedAtStart() {

@@ -98,7 +98,8 @@ func (j *Journal) save() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for j.saved != j.added {
-		list, added := slices.Clone(j.list), j.added
+		list := slices.Clone(j.list)
+		added := j.added
 		j.mu.Unlock()
 		text, err := json.Marshal(list)
 		if err == nil {

@@ -36,7 +36,8 @@ func successions(changes []apitypes.MastershipChange) (list []apitypes.Mastershi
 			}
 			c.From = list[i].From
 		}
-		newest[c.Partition], list = len(list), append(list, c)
+		newest[c.Partition] = len(list)
+		list = append(list, c)
 	}
 	return list
 }
@@ -65,7 +66,7 @@ func mastershipEvents(
 	var events []apitypes.TimelineEvent
 	for _, b := range bursts {
 		maps.DeleteFunc(b.changes, func(p uint64, c apitypes.MastershipChange) bool {
-			return q.Partition != nil && p != *q.Partition || q.Node != "" && c.From != q.Node && c.To != q.Node
+			return (q.Partition != nil && p != *q.Partition) || (q.Node != "" && c.From != q.Node && c.To != q.Node)
 		})
 		if len(b.changes) > 0 {
 			events = append(events, b.event(q.Node))
@@ -94,7 +95,8 @@ func (b *burst) event(node string) apitypes.TimelineEvent {
 		case c.From:
 			same = append(same, c.From)
 		default:
-			from, to = append(from, c.From), append(to, c.To)
+			from = append(from, c.From)
+			to = append(to, c.To)
 		}
 	}
 	subject := func(n int) string {
@@ -116,8 +118,9 @@ func (b *burst) event(node string) apitypes.TimelineEvent {
 		parts = append(parts, fmt.Sprintf("%s regained %s", enumerate(same), subject(len(same))))
 	}
 	if len(lost) > 0 {
-		e.Level, parts = apitypes.LevelError, append(parts,
+		parts = append(parts,
 			fmt.Sprintf("%s lost %s without a successor", enumerate(lost), subject(len(lost))))
+		e.Level = apitypes.LevelError
 	}
 	for _, names := range [][]string{slices.Concat(from, lost, same), to} {
 		if e.Node == "" && len(slices.Compact(names)) == 1 {

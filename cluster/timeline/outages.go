@@ -62,18 +62,19 @@ func outagesOf(all []sighting) []*outage {
 	for i := range all {
 		s := &all[i]
 		if s.Change == Started {
-			if known := boots[s.Node]; s.Boot == known && known > 1 || s.Boot < known && s.observer != s.Node {
+			if known := boots[s.Node]; (s.Boot == known && known > 1) || (s.Boot < known && s.observer != s.Node) {
 				continue
 			}
 			boots[s.Node] = s.Boot
 		}
 		o := newest[s.Node]
 		if o == nil || !o.includes(s) {
-			if s.Change == LinkUp || s.Change == Started && s.Boot <= 1 {
+			if s.Change == LinkUp || (s.Change == Started && s.Boot <= 1) {
 				continue
 			}
 			o = &outage{node: s.Node}
-			newest[s.Node], outages = o, append(outages, o)
+			newest[s.Node] = o
+			outages = append(outages, o)
 		}
 		o.add(s)
 	}
@@ -83,19 +84,22 @@ func outagesOf(all []sighting) []*outage {
 // includes reports whether a sighting belongs to this outage, and not to the next one.
 func (o *outage) includes(s *sighting) bool {
 	// Links to a restarted node work before the ring's table has its new boot.
-	return o.ended.IsZero() || s.Change == Started && o.restart == nil && s.observer != s.Node && s.Time.Sub(o.ended) < slack
+	return o.ended.IsZero() || (s.Change == Started && o.restart == nil && s.observer != s.Node && s.Time.Sub(o.ended) < slack)
 }
 
 func (o *outage) add(s *sighting) {
 	switch s.Change {
 	case Stopped:
-		o.began, o.graceful = cmp.Or(o.began, s.Time), true
+		o.began = cmp.Or(o.began, s.Time)
+		o.graceful = true
 	case LinkDown:
-		o.began, o.observers = cmp.Or(o.began, s.Time), append(o.observers, s.observer)
+		o.began = cmp.Or(o.began, s.Time)
+		o.observers = append(o.observers, s.observer)
 	case LinkUp:
 		o.ended = s.Time
 	case Started:
-		o.ended, o.restart = cmp.Or(o.ended, s.Time), &s.Observation
+		o.restart = &s.Observation
+		o.ended = cmp.Or(o.ended, s.Time)
 	}
 }
 

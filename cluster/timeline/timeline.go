@@ -55,7 +55,8 @@ type Reader struct {
 
 // Events returns the events in no particular order, and the members that did not answer.
 func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string) {
-	own, others := r.Own(), r.Others()
+	own := r.Own()
+	others := r.Others()
 	reports, missing := r.ask(ctx, others)
 	reports = append(reports, own)
 

@@ -55,7 +55,8 @@ func TestNodeEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 			o.Time = time.Unix(second, 0)
-			r.Observations, reports = []Observation{o}, append(reports, r)
+			r.Observations = []Observation{o}
+			reports = append(reports, r)
 		}
 		if diff := cmp.Diff(c.want, texts(nodeEvents(reports))); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

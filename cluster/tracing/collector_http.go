@@ -24,7 +24,8 @@ const protobufType, jsonType = "application/x-protobuf", "application/json"
 
 // overHTTP prepares a batch for OTLP/HTTP.
 func (c *collectorClient) overHTTP(batch *otlp.TracesData) (attempt, error) {
-	header, marshal := c.headers.Clone(), proto.Marshal
+	header := c.headers.Clone()
+	marshal := proto.Marshal
 	header.Set("Content-Type", protobufType)
 	if c.json {
 		header.Set("Content-Type", jsonType)

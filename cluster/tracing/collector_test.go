@@ -103,7 +103,8 @@ func (r *receiver) serveHTTP(w http.ResponseWriter, request *http.Request) (err 
 	}
 	response, err := r.Export(request.Context(), &decoded)
 	if err != nil {
-		code, retryable := http.StatusBadRequest, status.Code(err) != codes.InvalidArgument
+		code := http.StatusBadRequest
+		retryable := status.Code(err) != codes.InvalidArgument
 		if retryable {
 			code = http.StatusServiceUnavailable
 		}
@@ -211,7 +212,8 @@ func TestCollectorDecodesSpans(t *testing.T) {
 
 // Unlike a handler, grpc-go's own listener answers errors without a body, and sends pings.
 func TestCollectorWithItsOwnListener(t *testing.T) {
-	r, stock := newReceiver(t), grpc.NewServer()
+	r := newReceiver(t)
+	stock := grpc.NewServer()
 	r.answer = func(ctx context.Context) (*service.ExportTraceServiceResponse, error) {
 		if key := metadata.ValueFromIncomingContext(ctx, "api-key"); len(key) != 1 {
 			return nil, status.Error(codes.Unauthenticated, "who are you")
@@ -275,7 +277,8 @@ func TestAnswersOfTheCollector(t *testing.T) {
 
 func TestRetriesEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		start, attempts := time.Now(), 0
+		start := time.Now()
+		attempts := 0
 		err := retry(t.Context(), func(context.Context) error {
 			attempts++
 			return &temporaryError{error: io.EOF}
@@ -313,7 +316,8 @@ func TestCollectorWithCertificates(t *testing.T) {
 		r.server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, NextProtos: []string{"h2", "http/1.1"}}
 		r.server.StartTLS()
 		key, err := x509.MarshalPKCS8PrivateKey(r.server.TLS.Certificates[0].PrivateKey)
-		certFile, keyFile := filepath.Join(t.TempDir(), "cert"), filepath.Join(t.TempDir(), "key")
+		certFile := filepath.Join(t.TempDir(), "cert")
+		keyFile := filepath.Join(t.TempDir(), "key")
 		if err := errors.Join(err,
 			os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.server.Certificate().Raw}), 0o600),
 			os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600)); err != nil {

@@ -60,7 +60,7 @@ func TestEnvironment(t *testing.T) {
 				got += " grpc"
 			}
 		}
-		if got != test.want || !strings.Contains(log.String(), test.warning) || test.warning == "" && log.Len() > 0 {
+		if got != test.want || !strings.Contains(log.String(), test.warning) || (test.warning == "" && log.Len() > 0) {
 			t.Errorf("%s: got %q and the log %q, want %q and a warning with %q", test.env, got, &log, test.want, test.warning)
 		}
 	}

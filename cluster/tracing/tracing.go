@@ -98,7 +98,7 @@ func parseURL(endpoint string) (*url.URL, error) {
 		text = "http://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return nil, fmt.Errorf("%q is not the URL of a collector, such as http://127.0.0.1:4318", endpoint)
 	}
 	return u, nil

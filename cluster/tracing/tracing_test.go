@@ -27,7 +27,7 @@ func TestParseEndpoint(t *testing.T) {
 		if err != nil && !strings.HasPrefix(want, "http") {
 			got = err.Error()
 		}
-		if err == nil && got != want || !strings.Contains(got, want) {
+		if (err == nil && got != want) || !strings.Contains(got, want) {
 			t.Errorf("ParseEndpoint(%q) = %q, %v; want %q", endpoint, got, err, want)
 		}
 	}
@@ -54,7 +54,8 @@ func TestUnreachableCollectorIsLoggedOnce(t *testing.T) {
 			t.Errorf("the SDK would print %v", err)
 		}
 	}
-	if n, again := strings.Count(log.String(), "cannot export"), strings.Count(log.String(), "again"); n != 2 || again != 1 {
+	n := strings.Count(log.String(), "cannot export")
+	if again := strings.Count(log.String(), "again"); n != 2 || again != 1 {
 		t.Errorf("%d failures and %d recoveries were logged, want 2 and 1:\n%s", n, again, log.String())
 	}
 }

@@ -16,7 +16,8 @@ const depthMax = 100
 func decodeMessage(t protoreflect.MessageType, b []byte, elementsMax int) (m proto.Message, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			m, err = nil, fmt.Errorf("%w: %s: panic while decoding: %v", errPayload, t.Descriptor().FullName(), r)
+			m = nil
+			err = fmt.Errorf("%w: %s: panic while decoding: %v", errPayload, t.Descriptor().FullName(), r)
 		}
 	}()
 	// An element takes at least 2 bytes, so a short message cannot have too many.

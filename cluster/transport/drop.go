@@ -79,8 +79,9 @@ func (p *peer) logUnsendable(r Reason, target string, m proto.Message, frames *p
 	if !r.permanent() {
 		return
 	}
-	now, last := time.Now().UnixNano(), p.logged[r].Load()
-	if last != 0 && now-last < int64(logPause) || !p.logged[r].CompareAndSwap(last, now) {
+	now := time.Now().UnixNano()
+	last := p.logged[r].Load()
+	if (last != 0 && now-last < int64(logPause)) || !p.logged[r].CompareAndSwap(last, now) {
 		return
 	}
 	size := proto.Size(m)

@@ -12,7 +12,8 @@ import (
 
 func TestSplicedFramesArriveWhole(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	process, _ := one.system.ProcessRegistry.Get(actor.NewPID("two", "inbox"))
 	// One entry has the capacity of a pooled chunk, and must not become one.
 	sizes := []int{1, 40 << 10, chunkSize, 1 << 20, 5}

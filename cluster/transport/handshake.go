@@ -178,7 +178,8 @@ func levelOf(h *messages.LinkHello) uint32 { return max(h.GetLevel(), h.GetNewes
 // checkPeer returns why this node may not talk to the sender of h, or nil. Both sides check
 // this.
 func (t *Transport) checkPeer(h *messages.LinkHello) *refusal {
-	ours, theirs := t.ClusterID(), h.GetClusterId()
+	ours := t.ClusterID()
+	theirs := h.GetClusterId()
 	level := skewLevel(t.config.Level)
 	switch {
 	case h.GetProtocolMin() > protocolNow || h.GetProtocol() < protocolMin:

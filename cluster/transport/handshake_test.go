@@ -39,7 +39,7 @@ func TestFeatureLevels(t *testing.T) {
 	}{{0, 0, true}, {0, 1, true}, {1, 0, true}, {6, 7, true}, {0, 2, false}, {2, 0, false}, {8, 6, false}} {
 		h := validHello()
 		h.Level = test.theirs
-		if r := at(test.ours).checkPeer(h); (r == nil) != test.fits || r != nil && r.code != codeLevel {
+		if r := at(test.ours).checkPeer(h); (r == nil) != test.fits || (r != nil && r.code != codeLevel) {
 			t.Errorf("level %d with level %d: %v", test.ours, test.theirs, r)
 		}
 	}
@@ -305,7 +305,8 @@ func TestInvalidRecordsEndTheConnection(t *testing.T) {
 
 func TestWrongNodeAtTheAddress(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	b.set("three", two.Addr().String())
 	b.set("four", one.Addr().String())
 	one.Connect("three")
@@ -322,7 +323,8 @@ func TestWrongNodeAtTheAddress(t *testing.T) {
 func TestClusterIDs(t *testing.T) {
 	b := newBook()
 	none := func(c *Config) { c.ClusterID = "" }
-	one, two := startNode(t, b, "one", none), startNode(t, b, "two", none)
+	one := startNode(t, b, "one", none)
+	two := startNode(t, b, "two", none)
 	one.Connect("two")
 	one.wantNotice(t, "two", true)
 	two.wantNotice(t, "one", true)

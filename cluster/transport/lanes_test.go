@@ -21,7 +21,8 @@ func TestSnapshotDoesNotDelayOthers(t *testing.T) {
 		}
 	}
 	b := newBook()
-	one, two := startNode(t, b, "one", hold), startNode(t, b, "two")
+	one := startNode(t, b, "one", hold)
+	two := startNode(t, b, "two")
 	for i := range pieces {
 		one.send("two", "inbox", &messages.SnapshotChunk{Number: uint64(i), Rows: []*messages.Row{{Value: make([]byte, 1<<20)}}})
 	}

@@ -186,7 +186,8 @@ func (p *peer) setState(s peerState, cause error) {
 	changed := p.state != s
 	p.lastErr = cause
 	if changed {
-		p.state, p.since = s, time.Now()
+		p.state = s
+		p.since = time.Now()
 	}
 	p.mu.Unlock()
 	if !changed || p.t.done.Load() {

@@ -58,7 +58,7 @@ func (p *pinger) answered(number uint64) {
 	if number >= p.timed {
 		p.timed = 0
 	}
-	p.resting = p.resting || p.restNext && number == p.number
+	p.resting = p.resting || (p.restNext && number == p.number)
 }
 
 // Read implements io.Reader. It fails once the connection has been silent for some time in which this process ran. A process that

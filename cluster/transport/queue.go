@@ -87,7 +87,8 @@ func (q *queue) push(target, sender string, m proto.Message, frames *protocol.Sp
 	if !nameOK(target) || len(sender) > nameMax {
 		return DropInvalid
 	}
-	size, shared := proto.Size(m), 0
+	size := proto.Size(m)
+	shared := 0
 	if frames != nil {
 		size += protowire.SizeTag(fieldFrames) + protowire.SizeBytes(frames.Len())
 		shared = frames.Len() - len(frames.Own)

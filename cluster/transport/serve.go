@@ -71,7 +71,8 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 			continue
 		}
 		buffers := make(net.Buffers, 0, len(b.chunks)+1)
-		next, between, rest := beat, beat, l.restInterval(ping)
+		next, between := beat, beat
+		rest := l.restInterval(ping)
 		if rest > 0 {
 			next, between = rest, 2*beat
 		}

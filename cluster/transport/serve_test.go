@@ -51,7 +51,9 @@ func TestPingsGoWithMessages(t *testing.T) {
 			}
 			// A pipe passes on each buffer of a write separately, all at the same
 			// instant.
-			instants, pings, last, longest := 0, 0, time.Now(), time.Duration(0)
+			instants, pings := 0, 0
+			last := time.Now()
+			longest := time.Duration(0)
 			var at time.Time
 			records := newRecordReader(theirs, 1<<20, 1<<10)
 			context.AfterFunc(ctx, func() { theirs.Close() })
@@ -65,7 +67,8 @@ func TestPingsGoWithMessages(t *testing.T) {
 				}
 				if kind == kindPing {
 					pings++
-					longest, last = max(longest, time.Since(last)), time.Now()
+					longest = max(longest, time.Since(last))
+					last = time.Now()
 				}
 			}
 			if instants < test.writes || instants > test.most {

@@ -132,7 +132,8 @@ func (p *peer) status() PeerStatus {
 	s.Known, s.Up, s.Since, s.Err = p.state != peerUnknown, p.state == peerUp, p.since, p.lastErr
 	p.mu.Unlock()
 	for kind := range laneCount {
-		s.Sent[kind], s.SentBytes[kind] = p.sent[kind].Load(), p.sentBytes[kind].Load()
+		s.Sent[kind] = p.sent[kind].Load()
+		s.SentBytes[kind] = p.sentBytes[kind].Load()
 		l := p.lanes[kind].Load()
 		if l == nil {
 			continue
@@ -140,8 +141,11 @@ func (p *peer) status() PeerStatus {
 		s.Queued[kind] = uint64(l.queue.queued())
 		l.mu.Lock()
 		if l.link != nil {
-			s.Boot, s.Name, s.Version = l.link.hello.GetBoot(), l.link.hello.GetName(), l.link.hello.GetVersion()
-			s.Level, s.Behaviors = levelOf(l.link.hello), l.link.hello.GetBehaviors()
+			s.Boot = l.link.hello.GetBoot()
+			s.Name = l.link.hello.GetName()
+			s.Version = l.link.hello.GetVersion()
+			s.Level = levelOf(l.link.hello)
+			s.Behaviors = l.link.hello.GetBehaviors()
 		}
 		l.mu.Unlock()
 	}

@@ -107,7 +107,7 @@ func (t *Transport) plainOrTLS(conn net.Conn, dialed bool) (net.Conn, error) {
 func asCertificateRefusal(err error) error {
 	var timeout net.Error
 	gone := errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.As(err, &timeout) && timeout.Timeout()
+		(errors.As(err, &timeout) && timeout.Timeout())
 	if gone {
 		return err
 	}

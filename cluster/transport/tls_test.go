@@ -74,7 +74,8 @@ func (a *authority) config(nodeID string, change ...func(*x509.Certificate)) *tl
 func withTLS(c *tls.Config) func(*Config) { return func(config *Config) { config.TLS = c } }
 
 func TestTLS(t *testing.T) {
-	b, a := newBook(), newAuthority(t)
+	b := newBook()
+	a := newAuthority(t)
 	one := startNode(t, b, "one", withTLS(a.config("one")))
 	two := startNode(t, b, "two", withTLS(a.config("two")))
 	const count = 100
@@ -135,7 +136,8 @@ func TestWrongCertificates(t *testing.T) {
 }
 
 func TestRevokedCertificate(t *testing.T) {
-	b, a := newBook(), newAuthority(t)
+	b := newBook()
+	a := newAuthority(t)
 	one := startNode(t, b, "one", withTLS(a.config("one")), func(c *Config) {
 		c.VerifyPeer = func(*x509.Certificate, string, string) error { return ErrCertificateRevoked }
 	})
@@ -151,14 +153,17 @@ func TestRevokedCertificate(t *testing.T) {
 }
 
 func TestCertificateByName(t *testing.T) {
-	b, a := newBook(), newAuthority(t)
+	b := newBook()
+	a := newAuthority(t)
 	byName := func(name string) func(*Config) {
 		return func(c *Config) {
-			c.Name, c.TLS = name, a.config(name)
+			c.TLS = a.config(name)
+			c.Name = name
 			c.VerifyPeer = func(cert *x509.Certificate, _, name string) error { return cert.VerifyHostname(name) }
 		}
 	}
-	one, two := startNode(t, b, "one", byName("node-1")), startNode(t, b, "two", byName("node-2"))
+	one := startNode(t, b, "one", byName("node-1"))
+	two := startNode(t, b, "two", byName("node-2"))
 	one.send("two", "inbox", &messages.Call{})
 	receive(t, two.inbox, "call")
 }

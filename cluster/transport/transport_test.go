@@ -17,7 +17,8 @@ import (
 
 func TestMessagesArriveInOrderWithTheirSender(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	self := actor.NewPID("one", "inbox")
 	const count = 2000
 	for i := range count {
@@ -47,7 +48,8 @@ func TestMessagesArriveInOrderWithTheirSender(t *testing.T) {
 
 func TestLargeMessagesOnBothLanes(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	raft := &messages.RaftBatch{Frames: bytes.Repeat([]byte("raft"), 1<<20)}
 	chunk := &messages.SnapshotChunk{Partition: 7, Rows: []*messages.Row{{Key: []byte("k"), Value: bytes.Repeat([]byte("v"), 1<<20)}}}
 	one.send("two", "inbox", raft)
@@ -79,7 +81,8 @@ func TestOwnAddressIsNotAPeer(t *testing.T) {
 
 func TestUnsendableMessages(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	remote := actor.NewPID("two", "inbox")
 	tests := []struct {
 		name string
@@ -146,7 +149,8 @@ func (w lineWriter) Write(b []byte) (int, error) {
 
 func TestTargetsAreAllowListed(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	secret := make(chan struct{}, 1)
 	pid, err := two.system.Root.SpawnNamed(actor.PropsFromFunc(func(c actor.Context) {
 		if _, ok := c.Message().(*messages.Call); ok {
@@ -172,7 +176,8 @@ func TestTargetsAreAllowListed(t *testing.T) {
 func TestPeerIsDownAfterRefusedRedial(t *testing.T) {
 	b := newBook()
 	// The Silence of 10 s cannot be the cause.
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	one.Connect("two")
 	one.wantNotice(t, "two", true)
 	two.Close()
@@ -193,7 +198,8 @@ func TestPeerIsDownAfterRefusedRedial(t *testing.T) {
 // After a node has moved, its name may lead to nobody or to another node for a while.
 func TestMovedPeerIsFoundAtItsOtherAddress(t *testing.T) {
 	b := newBook()
-	moved, stranger := startNode(t, b, "b"), startNode(t, b, "c")
+	moved := startNode(t, b, "b")
+	stranger := startNode(t, b, "c")
 	for _, outdated := range []string{"127.0.0.1:1", stranger.Addr().String()} {
 		a := startNode(t, b, "a", func(c *Config) {
 			c.Resolve = func(string) (string, bool) { return outdated, true }
@@ -220,7 +226,8 @@ func TestUnknownAddressIsDown(t *testing.T) {
 
 func TestSilentPeerIsDown(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one", impatient), startNode(t, b, "two")
+	one := startNode(t, b, "one", impatient)
+	two := startNode(t, b, "two")
 	p := startProxy(t, two.Addr().String(), 0)
 	b.set("two", p.listener.Addr().String())
 	up := func(n notice) bool { return n == notice{"two", true} }
@@ -239,7 +246,8 @@ func TestSilentPeerIsDown(t *testing.T) {
 
 func TestSlowPeerIsNotDown(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one", func(c *Config) { c.Silence = time.Second }), startNode(t, b, "two")
+	one := startNode(t, b, "one", func(c *Config) { c.Silence = time.Second })
+	two := startNode(t, b, "two")
 	// The queue needs several times the Silence.
 	p := startProxy(t, two.Addr().String(), 4*time.Millisecond)
 	b.set("two", p.listener.Addr().String())
@@ -305,7 +313,8 @@ func TestBrokenLinkCountsWhatIsLost(t *testing.T) {
 
 func TestForgetAndReturn(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	one.send("two", "inbox", &messages.Call{Id: 1})
 	receive(t, two.inbox, "call")
 	one.wantNotice(t, "two", true)
@@ -349,7 +358,8 @@ func TestInterceptedWrites(t *testing.T) {
 
 func TestCloseTwiceAndSendAfter(t *testing.T) {
 	b := newBook()
-	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
 	one.send("two", "inbox", &messages.Call{})
 	receive(t, two.inbox, "call")
 	one.Close()

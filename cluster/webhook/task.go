@@ -114,7 +114,7 @@ func (w *Worker) endpoint() (e sender.Endpoint, host string, err error) {
 		e.Transport = defaultTransport()
 	}
 	u, err := url.Parse(e.URL)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
 		return e, "", errors.New("the worker's URL is missing or invalid; use one such as http://localhost:8080, without a password")
 	}
 	e.Signer, err = ParseSecret(w.Secret)

@@ -69,7 +69,8 @@ func TestAttemptLastsAsLongAsItsFunction(t *testing.T) {
 			if err == nil || errors.Is(err, context.DeadlineExceeded) != (test.worker.firstLine == "") {
 				t.Errorf("%s: got the error %v", name, err)
 			}
-			if took, canceled := time.Since(began), test.worker.canceled.Load(); took != test.want || canceled != test.canceled {
+			took := time.Since(began)
+			if canceled := test.worker.canceled.Load(); took != test.want || canceled != test.canceled {
 				t.Errorf("%s: it took %v, want %v; canceled: %v", name, took, test.want, canceled)
 			}
 		})

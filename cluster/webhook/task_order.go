@@ -15,7 +15,7 @@ var numericKey = regexp.MustCompile(`"[0-9]+":`)
 // inScriptOrder sorts the keys in compact JSON as JavaScript does: array indexes come first, by their number. A worker
 // whose framework has parsed a request can then restore the bytes that were signed.
 func inScriptOrder(text []byte) ([]byte, error) {
-	if text[0] != '{' && text[0] != '[' || !numericKey.Match(text) {
+	if (text[0] != '{' && text[0] != '[') || !numericKey.Match(text) {
 		return text, nil
 	}
 	members, err := membersOf(text)
@@ -53,7 +53,8 @@ func membersOf(text []byte) (members []member, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	_, err = d.Token()
 	for err == nil && d.More() {
-		m, start := member{rank: notAnIndex}, d.InputOffset()
+		m := member{rank: notAnIndex}
+		start := d.InputOffset()
 		if text[0] == '{' {
 			if _, err := d.Token(); err != nil {
 				return nil, err

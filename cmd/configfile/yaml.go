@@ -86,7 +86,8 @@ func resolved(n *yaml.Node) *yaml.Node {
 
 // yamlSyntax reports a syntax error. Editors that insert tabs are its most common cause.
 func (f *file) yamlSyntax(text []byte, err error) {
-	line, message := 0, err.Error()
+	line := 0
+	message := err.Error()
 	if parts := yamlError.FindStringSubmatch(message); parts != nil {
 		line, _ = strconv.Atoi(parts[1])
 		message = parts[2]

@@ -20,7 +20,7 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 	// ownerOf returns the Go package of a declaration, unless that is the project's own code.
 	ownerOf := func(d protoreflect.Descriptor) string {
 		owner := goPackageOf(d.ParentFile())
-		if owner == goPackageOf(f) || strings.HasPrefix(owner, examples) || module != "" && within(owner, module) {
+		if owner == goPackageOf(f) || strings.HasPrefix(owner, examples) || (module != "" && within(owner, module)) {
 			return ""
 		}
 		return cmp.Or(owner, d.ParentFile().Path())
@@ -42,7 +42,7 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 	protoregistry.GlobalFiles.RangeFiles(func(other protoreflect.FileDescriptor) bool {
 		names := topLevelNames(other)
 		for i, name := range append(names, packagesOf(other)...) {
-			if (declared[name] || packages[name] && i < len(names)) && ownerOf(other) != "" {
+			if (declared[name] || (packages[name] && i < len(names))) && ownerOf(other) != "" {
 				problem = fmt.Errorf("%s: %s also declares %s, %s; give this file another proto package",
 					f.Path(), ownerOf(other), name, panics)
 				return false

@@ -93,7 +93,8 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 		if services[f] == nil {
 			continue
 		}
-		file.Name, file.Notes = ServiceFile(file.Name), nil
+		file.Name = ServiceFile(file.Name)
+		file.Notes = nil
 		file.Content, err = services[f].Content()
 		if err != nil {
 			return nil, fmt.Errorf("generate code for the services of %s: %w", f.Desc.Path(), err)

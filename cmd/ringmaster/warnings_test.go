@@ -19,7 +19,9 @@ func TestExamplesGetNoWarnings(t *testing.T) {
 		t.Skip("builds and simulates all examples: make long")
 	}
 	dir := t.TempDir()
-	ringmaster, chat, tally := filepath.Join(dir, "ringmaster"), filepath.Join(dir, "chat"), filepath.Join(dir, "tally", "tally")
+	ringmaster := filepath.Join(dir, "ringmaster")
+	chat := filepath.Join(dir, "chat")
+	tally := filepath.Join(dir, "tally", "tally")
 	checkout, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

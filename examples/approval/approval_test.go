@@ -73,7 +73,7 @@ func TestNoFaultTurnsADenialIntoAnApproval(t *testing.T) {
 			_, _ = approval.Decide.Call(t.Context(), w, "17", &pb.Decision{Comment: "no"}) // a fault may have ended the run
 		})
 		decision, err := approval.Approval.Execute(t.Context(), w, "17", laptop)
-		if err == nil && decision.Comment != "no" || strings.Contains(fmt.Sprint(*mails), "Approved") {
+		if (err == nil && decision.Comment != "no") || strings.Contains(fmt.Sprint(*mails), "Approved") {
 			t.Errorf("got %v, and the mails %q", decision, *mails)
 		}
 	}, approval.Behavior(approval.Discard))

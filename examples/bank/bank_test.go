@@ -21,7 +21,7 @@ func open(t *testing.T) teller { return teller{t, actorstest.New(t, bank.Behavio
 // has checks the balance or the rejection code that a command returned.
 func (t teller) has(what string, funds *pb.Funds, err error, want int64, code string) {
 	t.Helper()
-	if got := actors.RejectionOf(err).GetCode(); got != code || err != nil && code == "" || funds.GetBalance() != want {
+	if got := actors.RejectionOf(err).GetCode(); got != code || (err != nil && code == "") || funds.GetBalance() != want {
 		t.Errorf("%s: got %d, %v; want %d, rejection %q", what, funds.GetBalance(), err, want, code)
 	}
 }
@@ -58,7 +58,8 @@ func TestPay(t *testing.T) {
 	b.pay("alice", "bob", 71, 0, "insufficient_funds")
 	b.pay("alice", "nobody", 30, 0, "no_room")
 
-	ctx, client := t.Context(), b.world
+	ctx := t.Context()
+	client := b.world
 	alice := bank.Balance.Of("alice", &pb.BalanceRequest{})
 	bob := bank.Balance.Of("bob", &pb.BalanceRequest{})
 	err := actors.ReadTogether(ctx, client, alice, bob)

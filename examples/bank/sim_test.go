@@ -74,7 +74,9 @@ func key(i int) string { return fmt.Sprintf("a%d", i) }
 // pay makes random transfers, some of them to missing accounts.
 func pay(c *sim.Client) {
 	for c.Running() {
-		from, to, amount := key(c.Rand().IntN(accounts)), key(c.Rand().IntN(accounts)), c.Rand().Int64N(deposit)
+		from := key(c.Rand().IntN(accounts))
+		to := key(c.Rand().IntN(accounts))
+		amount := c.Rand().Int64N(deposit)
 		var err error
 		switch c.Rand().IntN(20) {
 		case 0:

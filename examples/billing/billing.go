@@ -59,7 +59,8 @@ func bill(r *workflow.Run, s *pb.Subscription) (*pb.Subscription, error) {
 		return nil, actors.Reject("bad_plan", "a subscription needs a price")
 	}
 	if r.Round() == 1 {
-		s.Start, s.MonthsPaid = timestamppb.New(r.Now()), 0
+		s.Start = timestamppb.New(r.Now())
+		s.MonthsPaid = 0
 	}
 	if !r.Now().Before(paidUntil(s)) {
 		if err := collect(r, s); err != nil {

@@ -52,8 +52,10 @@ func TestBrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mux, words := http.NewServeMux(), newGate()
-	control, page := httptest.NewServer(mux), httptest.NewUnstartedServer(nil)
+	mux := http.NewServeMux()
+	words := newGate()
+	control := httptest.NewServer(mux)
+	page := httptest.NewUnstartedServer(nil)
 	t.Cleanup(control.Close)
 	t.Cleanup(page.Close)
 	accessFile := filepath.Join(t.TempDir(), "access.yaml")
@@ -82,7 +84,9 @@ func TestBrowser(t *testing.T) {
 	mux.HandleFunc("/ready", func(_ http.ResponseWriter, r *http.Request) { n.AwaitReady(r.Context()) })
 
 	script := exec.CommandContext(t.Context(), "node", "test/browser.js", chromium, page.URL, control.URL, *screenshots)
-	script.Stdout, script.Stderr, script.WaitDelay = t.Output(), t.Output(), time.Minute
+	script.Stdout = t.Output()
+	script.Stderr = t.Output()
+	script.WaitDelay = time.Minute
 	if err := script.Run(); err != nil {
 		t.Error(err)
 	}
@@ -131,7 +135,10 @@ func (g *gate) wait(ctx context.Context, word int) {
 // count counts the open streams of a mock.
 func (g *gate) count(mock http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		g.change(func() { g.streams, g.node = g.streams+1, r.PathValue("node") })
+		g.change(func() {
+			g.streams++
+			g.node = r.PathValue("node")
+		})
 		defer g.change(func() { g.streams-- })
 		mock.ServeHTTP(w, r)
 	}

@@ -29,7 +29,8 @@ func checkout(r *workflow.Run, o *pb.Order) (*pb.Receipt, error) {
 	if actors.ValidateKey(o.Item) != nil || o.Quantity < 1 || o.Cents < 1 {
 		return nil, actors.Reject("bad_order", "an order needs an item, a quantity and a price")
 	}
-	goods, payment := &pb.Goods{Quantity: o.Quantity}, &pb.Payment{Order: r.OriginID(), Cents: o.Cents}
+	goods := &pb.Goods{Quantity: o.Quantity}
+	payment := &pb.Payment{Order: r.OriginID(), Cents: o.Cents}
 
 	_, err := workflow.Call(r, "reserve", Reserve, o.Item, goods, workflow.UndoCall(Release, o.Item, goods)).Get()
 	if err != nil {

@@ -32,7 +32,8 @@ func TestAllKindsUnderFaults(t *testing.T) {
 // use sends random requests until the run ends, and reports answers that must not occur.
 func use(w *sim.World, c *sim.Client, rang *int, noted *int64) {
 	for i := 0; c.Running(); i++ {
-		ctx, key := c.Context(), fmt.Sprintf("a%d", c.Rand().IntN(3))
+		ctx := c.Context()
+		key := fmt.Sprintf("a%d", c.Rand().IntN(3))
 		name := fmt.Sprintf("%d.%d", c.Index(), i)
 		// The simulator checks the results.
 		switch c.Rand().IntN(8) {

@@ -20,8 +20,9 @@ func Behavior() *actors.Behavior {
 }
 
 func add(tx *actors.Tx[*pb.Counter], m *pb.AddRequest) (*pb.Count, error) {
-	value, delta := tx.State.GetValue(), m.GetDelta()
-	if delta > 0 && value > math.MaxInt64-delta || delta < 0 && value < math.MinInt64-delta {
+	value := tx.State.GetValue()
+	delta := m.GetDelta()
+	if (delta > 0 && value > math.MaxInt64-delta) || (delta < 0 && value < math.MinInt64-delta) {
 		return nil, actors.Reject("overflow", "%d and %d more do not fit into 64 bits", value, delta)
 	}
 	tx.State.Value = value + delta

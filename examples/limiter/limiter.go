@@ -42,9 +42,11 @@ func configure(tx *actors.Tx[*pb.Limiter], m *pb.ConfigureRequest) (*pb.Configur
 	if burst := m.GetBurst(); burst < 1 || burst > burstMax {
 		return nil, actors.Reject("bad_burst", "%d tokens is not between 1 and %d", burst, burstMax)
 	}
-	before, now := bucketOf(tx.State), tx.Now()
+	before := bucketOf(tx.State)
+	now := tx.Now()
 	after := bucket{each: each(m.GetRate()), burst: m.GetBurst()}
-	tx.State.Rate, tx.State.Burst = m.GetRate(), m.GetBurst()
+	tx.State.Rate = m.GetRate()
+	tx.State.Burst = m.GetBurst()
 	if lacks := before.lacks(now); lacks > 0 {
 		tx.State.Full = now.Add(min(before.convert(lacks, after.each), after.whole())).UnixNano()
 	}
@@ -53,7 +55,9 @@ func configure(tx *actors.Tx[*pb.Limiter], m *pb.ConfigureRequest) (*pb.Configur
 
 // allow does not change the state when it denies a request, so only the reply is replicated.
 func allow(tx *actors.Tx[*pb.Limiter], m *pb.AllowRequest) (*pb.AllowReply, error) {
-	b, now, cost := bucketOf(tx.State), tx.Now(), max(1, m.GetCost())
+	b := bucketOf(tx.State)
+	now := tx.Now()
+	cost := max(1, m.GetCost())
 	if cost > b.burst {
 		return nil, actors.Reject("too_costly", "%d tokens are more than the burst of %d and never available at once", cost, b.burst)
 	}

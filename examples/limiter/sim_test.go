@@ -54,7 +54,8 @@ func simulate(w *sim.World) map[string][]taking {
 				// The first call configures the limiter; a repeated one changes nothing.
 				_, err := limiter.Configure.Call(c.Context(), c, key, &pb.ConfigureRequest{Rate: rate, Burst: burst})
 				for c.Running() && err == nil && c.Rand().IntN(20) > 0 {
-					asked, cost := w.Now(), 1+c.Rand().Uint32N(4)
+					asked := w.Now()
+					cost := 1 + c.Rand().Uint32N(4)
 					var got *pb.AllowReply
 					got, err = limiter.Allow.Call(c.Context(), c, key, &pb.AllowRequest{Cost: cost})
 					if got.GetAllowed() {

@@ -37,7 +37,8 @@ func Behavior() *actors.Behavior {
 }
 
 func acquire(tx *actors.Tx[*pb.Lock], m *pb.AcquireRequest) (*pb.AcquireReply, error) {
-	l, ttl := tx.State, time.Duration(m.GetTtlMs())*time.Millisecond
+	l := tx.State
+	ttl := time.Duration(m.GetTtlMs()) * time.Millisecond
 	switch {
 	case m.GetOwner() == "":
 		return nil, actors.Reject("no_owner", "name the owner; the same owner can renew its lock")
@@ -58,7 +59,7 @@ func acquire(tx *actors.Tx[*pb.Lock], m *pb.AcquireRequest) (*pb.AcquireReply, e
 
 func release(tx *actors.Tx[*pb.Lock], m *pb.ReleaseRequest) (*pb.ReleaseReply, error) {
 	l := tx.State
-	if l.GetOwner() == "" || l.GetOwner() != m.GetOwner() || m.GetToken() != 0 && m.GetToken() != l.GetToken() {
+	if l.GetOwner() == "" || l.GetOwner() != m.GetOwner() || (m.GetToken() != 0 && m.GetToken() != l.GetToken()) {
 		return &pb.ReleaseReply{}, nil
 	}
 	l.Owner = ""

@@ -141,8 +141,10 @@ func TestTokenFromTimeExceedsLostTokens(t *testing.T) {
 		d.releases("a", got.GetToken(), true)
 		return got.GetToken()
 	}
-	original, restored := start(t), start(t)
-	first, second := acquire(original), acquire(original)
+	original := start(t)
+	restored := start(t)
+	first := acquire(original)
+	second := acquire(original)
 	restored.world.Advance(time.Second)
 	if third := acquire(restored); second <= first || third <= second {
 		t.Errorf("the tokens are %d, %d and, after a restore, %d", first, second, third)

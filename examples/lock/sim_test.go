@@ -56,7 +56,8 @@ type grants struct {
 
 // compete acquires a lock and keeps it for a while. One in five is never released.
 func (g *grants) compete(c *sim.Client, door string) error {
-	owner, before := fmt.Sprintf("client-%d", c.Index()), g.highest[door]
+	owner := fmt.Sprintf("client-%d", c.Index())
+	before := g.highest[door]
 	ttl := time.Duration(c.Rand().Int64N(int64(3*time.Second))) + time.Millisecond
 	got, err := lock.Acquire.Call(c.Context(), c, door, &pb.AcquireRequest{Owner: owner, TtlMs: ttl.Milliseconds()})
 	if err != nil || !got.GetGranted() {

@@ -125,7 +125,8 @@ func (s *story) write(
 		if reply.GetVersion() != want {
 			return version, longest, fmt.Errorf("write %d made version %d", want, reply.GetVersion())
 		}
-		version, longest = want, max(longest, time.Since(start))
+		version = want
+		longest = max(longest, time.Since(start))
 		s.seen.acknowledged.Store(version)
 	}
 	return version, longest.Round(time.Millisecond), nil

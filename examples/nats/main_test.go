@@ -25,7 +25,8 @@ const testSecret = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"
 // the stream has each event once and in order. The libraries of Standard Webhooks and
 // CloudEvents accept what the node sends.
 func TestEventsReachJetStream(t *testing.T) {
-	dir, natsPort := t.TempDir(), freePort(t)
+	dir := t.TempDir()
+	natsPort := freePort(t)
 	ringmaster := startNode(t, dir)
 	startNATS := func() func() { return start(t, "nats-server", "-js", "-sd", dir, "-a", "127.0.0.1", "-p", natsPort) }
 	stopNATS := startNATS()
@@ -145,7 +146,8 @@ func freePort(t *testing.T) string {
 
 func eventually(t *testing.T, try func() error) {
 	t.Helper()
-	deadline, tick := time.Now().Add(2*time.Minute), time.Tick(200*time.Millisecond)
+	deadline := time.Now().Add(2 * time.Minute)
+	tick := time.Tick(200 * time.Millisecond)
 	for err := try(); err != nil; err = try() {
 		if (<-tick).After(deadline) {
 			t.Fatal(err)

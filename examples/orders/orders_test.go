@@ -13,7 +13,8 @@ import (
 )
 
 func TestScreenOfUnshippedOrders(t *testing.T) {
-	w, ctx := actorstest.New(t, orders.Behavior()), t.Context()
+	w := actorstest.New(t, orders.Behavior())
+	ctx := t.Context()
 	var want []int64
 	for i := range int64(45) {
 		key := fmt.Sprint("o", i)

@@ -29,11 +29,14 @@ func BenchmarkMirror(b *testing.B) {
 	s.startAdapter()
 	c.createFeed("counter")
 	c.awaitFeed("counter")
-	calls, changes := c.dial(), *benchRate*int(benchDuration.Seconds())
+	calls := c.dial()
+	changes := *benchRate * int(benchDuration.Seconds())
 	for b.Loop() {
 		var probes sync.WaitGroup
 		var lags []time.Duration
-		stop, before, began := make(chan struct{}), s.sumOfCounters(), time.Now()
+		stop := make(chan struct{})
+		before := s.sumOfCounters()
+		began := time.Now()
 		probes.Go(func() { lags = s.measureLags(calls, stop) })
 		addAtRate(b, calls, changes)
 		written := time.Now()
@@ -68,7 +71,9 @@ func addAtRate(b *testing.B, calls *client.Client, changes int) {
 			}
 		})
 	}
-	for sent, began, tick := 0, time.Now(), time.Tick(10*time.Millisecond); sent < changes; <-tick {
+	began := time.Now()
+	tick := time.Tick(10 * time.Millisecond)
+	for sent := 0; sent < changes; <-tick {
 		for ; sent < min(changes, int(time.Since(began).Seconds()*float64(*benchRate))); sent++ {
 			due <- struct{}{}
 		}

@@ -68,7 +68,8 @@ func TestFrozenAdapterLosesItsLock(t *testing.T) {
 
 func TestAdapterFollowsThePrimary(t *testing.T) {
 	t.Parallel()
-	old, next := newSite(t), newSite(t)
+	old := newSite(t)
+	next := newSite(t)
 	m := old.openMirror(fmt.Sprintf("host=127.0.0.1,127.0.0.1 port=%d,%d",
 		old.pool.Config().ConnConfig.Port, next.pool.Config().ConnConfig.Port))
 	must(t, m.store(t.Context(), nthPut(1)))
@@ -100,7 +101,8 @@ default_pool_size = 1
 `, s.pool.Config().ConnConfig.Port, port), 0o644))
 	startProcess(t, "pgbouncer", syscall.SIGKILL, func() *exec.Cmd {
 		c := exec.Command(serverProgram(t, "pgbouncer"), config)
-		c.SysProcAttr, c.Dir = serverUser(t, dir), dir
+		c.SysProcAttr = serverUser(t, dir)
+		c.Dir = dir
 		return c
 	})
 	adapters := []*mirror{s.openMirror("port=" + port), s.openMirror("port=" + port)}

@@ -49,7 +49,8 @@ type chatter struct {
 }
 
 func startChatter(c *testCluster) *chatter {
-	calls, running := c.dial(), &sync.WaitGroup{}
+	calls := c.dial()
+	running := &sync.WaitGroup{}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ch := &chatter{stop: func() { cancel(); running.Wait() }}
 	for range 4 {
@@ -85,7 +86,8 @@ func (ch *chatter) await(t *testing.T) {
 func TestMirrorEqualsExportAfterFaults(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	c, adapter := s.startCluster(3, 8), s.startAdapter()
+	c := s.startCluster(3, 8)
+	adapter := s.startAdapter()
 	load := func(name, export string) { c.ringmaster("import", s.write(name, export), "--replace") }
 	load("old.jsonl", hugeRoom("old"))
 	for _, key := range []string{"erased", "vanished", "restored"} {

@@ -203,9 +203,14 @@ func (s *site) startCluster(nodes, partitions int) *testCluster {
 	if out, err := buildRingmaster(); err != nil {
 		s.t.Fatalf("go build: %v\n%s", err, out)
 	}
-	c, dir, seed := &testCluster{site: s}, s.t.TempDir(), ""
+	c := &testCluster{site: s}
+	dir := s.t.TempDir()
+	seed := ""
 	for i := range nodes {
-		name, address, peer, gossip := fmt.Sprint("n", i+1), s.address(), s.address(), s.address()
+		name := fmt.Sprint("n", i+1)
+		address := s.address()
+		peer := s.address()
+		gossip := s.address()
 		seed = cmp.Or(seed, gossip)
 		c.addresses = append(c.addresses, address)
 		c.nodes = append(c.nodes, startProcess(s.t, name, syscall.SIGKILL, func() *exec.Cmd {
@@ -279,7 +284,8 @@ func (c *testCluster) awaitFeed(name string) feedStatus {
 
 func eventually(t testing.TB, try func() error) {
 	t.Helper()
-	deadline, tick := time.Now().Add(2*time.Minute), time.Tick(100*time.Millisecond)
+	deadline := time.Now().Add(2 * time.Minute)
+	tick := time.Tick(100 * time.Millisecond)
 	for err := try(); err != nil; err = try() {
 		if (<-tick).After(deadline) {
 			t.Fatal(err)

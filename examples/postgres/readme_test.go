@@ -23,7 +23,8 @@ func TestREADME(t *testing.T) {
 	for _, block := range regexp.MustCompile("(?s)```(?:sh|text)\n(.*?)```").FindAllSubmatch(page, -1) {
 		blocks = append(blocks, string(block[1]))
 	}
-	setup, query, want := strings.Join(blocks[:len(blocks)-2], ""), blocks[len(blocks)-2], blocks[len(blocks)-1]
+	setup := strings.Join(blocks[:len(blocks)-2], "")
+	query, want := blocks[len(blocks)-2], blocks[len(blocks)-1]
 
 	s := newSite(t)
 	c := s.startCluster(1, 4)

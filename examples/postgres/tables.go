@@ -198,11 +198,17 @@ func (c *columns) add(r *change) {
 	if len(r.EntryText) == len(r.Entry) {
 		entryText = &r.EntryText
 	}
-	c.keys, c.versions, c.hashes = append(c.keys, r.key), append(c.versions, r.Version), append(c.hashes, r.Hash)
-	c.values, c.texts, c.binaries = append(c.values, value), append(c.texts, text), append(c.binaries, r.Binary)
-	c.buckets, c.entryTexts = append(c.buckets, r.Bucket), append(c.entryTexts, entryText)
+	c.keys = append(c.keys, r.key)
+	c.versions = append(c.versions, r.Version)
+	c.hashes = append(c.hashes, r.Hash)
+	c.values = append(c.values, value)
+	c.texts = append(c.texts, text)
+	c.binaries = append(c.binaries, r.Binary)
+	c.buckets = append(c.buckets, r.Bucket)
+	c.entryTexts = append(c.entryTexts, entryText)
 	c.entries = append(c.entries, append([]byte{}, r.Entry...)) // an empty key is not NULL
-	c.behaviorVersions, c.times = append(c.behaviorVersions, r.BehaviorVersion), append(c.times, r.time)
+	c.behaviorVersions = append(c.behaviorVersions, r.BehaviorVersion)
+	c.times = append(c.times, r.time)
 }
 
 // common returns the columns that both tables have.

@@ -79,7 +79,8 @@ func TestReceiverRejects(t *testing.T) {
 
 func TestImport(t *testing.T) {
 	t.Parallel()
-	store, n := newStore(), startNode(t, t.TempDir())
+	store := newStore()
+	n := startNode(t, t.TempDir())
 	play(t, startGrains(t, store), script...)
 	runImport := func() {
 		if err := Import(t.Context(), n.Client(), maps.All(store.states)); err != nil {
@@ -183,7 +184,8 @@ func startNode(t *testing.T, dir string) node {
 }
 
 func (n node) call(ctx context.Context, s step) (*pb.Funds, error) {
-	c, key := n.Client(), s.wallet
+	c := n.Client()
+	key := s.wallet
 	switch request := s.request.(type) {
 	case *pb.Amount:
 		return pb.NewWalletActorClient(c).Deposit(ctx, key, request)

@@ -44,7 +44,8 @@ func simulate(w *sim.World, said *int) {
 			author := fmt.Sprintf("client-%d", c.Index())
 			for n := 0; c.Running(); n++ {
 				key := []string{"hall", "kitchen"}[c.Rand().IntN(2)]
-				u, text := utterance{author: author, asked: w.Now()}, fmt.Sprintf("%s says %d", author, n)
+				u := utterance{author: author, asked: w.Now()}
+				text := fmt.Sprintf("%s says %d", author, n)
 				got, err := room.Say.Call(c.Context(), c, key, &pb.PostRequest{Author: author, Text: text})
 				switch code := actors.RejectionOf(err).GetCode(); {
 				case code == "not_member":
@@ -52,7 +53,8 @@ func simulate(w *sim.World, said *int) {
 				case code != "":
 					w.Fail("%s in %s: %v", text, key, err)
 				default:
-					u.number, u.told = got.GetNumber(), w.Now()
+					u.number = got.GetNumber()
+					u.told = w.Now()
 					rooms[key][text] = u
 					*said++
 				}
@@ -80,7 +82,8 @@ func everything(c *sim.Client, key string) ([]*pb.Post, error) {
 		if err != nil {
 			return nil, err
 		}
-		posts, more = append(posts, page.GetPosts()...), page.GetMore()
+		posts = append(posts, page.GetPosts()...)
+		more = page.GetMore()
 	}
 	return posts, nil
 }

@@ -34,7 +34,8 @@ func TestClients(t *testing.T) {
 	}
 	generateStubs(t)
 	files := http.FileServer(http.Dir("stubs/typescript"))
-	allowed, foreign := httptest.NewServer(files), httptest.NewServer(files)
+	allowed := httptest.NewServer(files)
+	foreign := httptest.NewServer(files)
 	defer allowed.Close()
 	defer foreign.Close()
 	n := testnodes.New(t, func(int) *exec.Cmd { return exec.CommandContext(t.Context(), *program, "--allow-origin", allowed.URL) })
@@ -97,7 +98,8 @@ func TestClients(t *testing.T) {
 
 // testScreens runs the clients of the orders example over two pages.
 func testScreens(t *testing.T, n *testnodes.Cluster) {
-	c, want := dial(t, n), ""
+	c := dial(t, n)
+	want := ""
 	for i := range int64(25) {
 		_, err := orders.Place.Call(limited(t), c, fmt.Sprint("o", 10+i), &orderspb.PlaceRequest{Customer: "c1", Cents: 1 + i})
 		if err != nil {
@@ -174,7 +176,8 @@ func testShopSurvivesKill(t *testing.T, n *testnodes.Cluster) {
 				"-o", os.DevNull, "-w", "%header{actor-node}")
 			n.Kill(int(master[1] - '1'))
 			// The output lags behind the shop, so ask the new master how far the cart is.
-			victim, stopAt = customer, ordersOf(t, dial(t, n), customer)+10
+			stopAt = ordersOf(t, dial(t, n), customer) + 10
+			victim = customer
 		case customer == victim && number == stopAt:
 			shop.Process.Signal(os.Interrupt)
 		}

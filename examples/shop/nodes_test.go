@@ -24,7 +24,8 @@ func limited(t *testing.T) context.Context {
 func command(t *testing.T, program string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(limited(t), program, args...)
 	c.Env = append(os.Environ(), "no_proxy=127.0.0.1")
-	c.Stderr, c.WaitDelay = t.Output(), time.Minute
+	c.Stderr = t.Output()
+	c.WaitDelay = time.Minute
 	return c
 }
 

@@ -69,7 +69,8 @@ func replaceEmail(tx *actors.Tx[*pb.User], email *string) {
 }
 
 func update(tx *actors.Tx[*pb.User], m *pb.UpdateRequest) (*pb.User, error) {
-	tx.State.Country, tx.State.Age = m.GetCountry(), m.GetAge()
+	tx.State.Country = m.GetCountry()
+	tx.State.Age = m.GetAge()
 	return tx.State, nil
 }
 

@@ -76,7 +76,9 @@ func place(tx *actors.Tx[*pb.Order], m *pb.PlaceRequest) (*pb.OrderStatus, error
 		m.GetQuantity() > quantityMax, m.GetCents() < 0, m.GetCents() > centsMax:
 		return nil, actors.Reject("bad_order", "an order names an item, 1 to %d of it, and a price of 0 to %d cents", quantityMax, centsMax)
 	}
-	tx.State.Item, tx.State.Quantity, tx.State.Cents = m.GetItem(), m.GetQuantity(), m.GetCents()
+	tx.State.Item = m.GetItem()
+	tx.State.Quantity = m.GetQuantity()
+	tx.State.Cents = m.GetCents()
 	Reserve.Send(tx, m.GetItem(), &pb.ReserveRequest{Quantity: m.GetQuantity()},
 		actors.IfRejected(refused, &pb.Step{Reason: "out of stock"}))
 	overdue.Schedule(tx, &pb.Step{Reason: "not done in time"}, actors.In(deadline), actors.Named("deadline"))
@@ -147,7 +149,8 @@ func onPostpone(tx *actors.Tx[*pb.Order], _ *pb.Step) (*pb.StepReply, error) {
 
 // enter moves the order to a stage and emits an event. Final stages need no deadline.
 func enter(tx *actors.Tx[*pb.Order], stage pb.Stage, reason string) *pb.OrderStatus {
-	tx.State.Stage, tx.State.Reason, tx.State.Trail = stage, reason, append(tx.State.GetTrail(), stage)
+	tx.State.Stage, tx.State.Reason = stage, reason
+	tx.State.Trail = append(tx.State.GetTrail(), stage)
 	if stage == pb.Stage_STAGE_SHIPPED || stage == pb.Stage_STAGE_CANCELED {
 		tx.Cancel("deadline")
 	}

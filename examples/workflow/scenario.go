@@ -65,7 +65,8 @@ func (s *sales) buy(c scenario.Client) error {
 }
 
 func (s *sales) supply(c scenario.Client) error {
-	it, quantity := s.items[c.Rand().IntN(len(s.items))], 1+c.Rand().Int64N(6)
+	it := s.items[c.Rand().IntN(len(s.items))]
+	quantity := 1 + c.Rand().Int64N(6)
 	it.addedMax += quantity
 	_, err := Restock.Call(c.Context(), c, it.key, &pb.RestockRequest{Quantity: quantity})
 	if err == nil {
@@ -103,7 +104,7 @@ func (s *sales) ordersEnd(c scenario.Client) error {
 func (s *sales) paymentsMatch(c scenario.Client) error {
 	return s.eachOrder(c, func(o order, status *pb.OrderStatus) error {
 		cents, paid := s.payments.Paid[o.key]
-		if paid != (status.GetStage() == pb.Stage_STAGE_SHIPPED) || paid && cents != o.GetCents() {
+		if paid != (status.GetStage() == pb.Stage_STAGE_SHIPPED) || (paid && cents != o.GetCents()) {
 			return o.blame("order %s costs %d, is in %v, and paid %d", o.key, o.GetCents(), status.GetStage(), cents)
 		}
 		return nil

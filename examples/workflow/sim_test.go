@@ -16,7 +16,8 @@ func TestEveryOrderEnds(t *testing.T) {
 		cfg.Behaviors = []*actors.Behavior{workflow.Order(workflow.UpTo(0)), workflow.Stock()}
 		cfg.Scenario, cfg.Duration = &workflow.Sales, 30*time.Second
 		ran := sim.Test(t, cfg, nil).Coverage
-		placed, shipped := ran.Method("order.Place").Succeeded, ran.Method("stock.Ship").Succeeded
+		placed := ran.Method("order.Place").Succeeded
+		shipped := ran.Method("stock.Ship").Succeeded
 		if !t.Failed() && (shipped < 10 || placed-shipped < 10) {
 			t.Errorf("%d shipped and %d canceled orders are too few to prove anything", shipped, placed-shipped)
 		}

@@ -38,7 +38,8 @@ func restock(tx *actors.Tx[*pb.Stock], m *pb.RestockRequest) (*pb.StockLevel, er
 }
 
 func reserve(tx *actors.Tx[*pb.Stock], m *pb.ReserveRequest) (*pb.StockLevel, error) {
-	s, order := tx.State, tx.From()
+	s := tx.State
+	order := tx.From()
 	switch {
 	case order.Kind != "order":
 		return nil, actors.Reject("not_an_order", "only orders can reserve goods; place one")

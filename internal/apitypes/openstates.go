@@ -84,13 +84,16 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 		open := OpenState{Kind: StandingName(s.GetState()), Node: name, Since: TimeOf(s.GetSince())}
 		switch s.GetState() {
 		case messages.StandingState_STANDING_STATE_DRAINED:
-			open.Text, open.EndedBy = name+" is drained: it has no masterships", []string{"ringmaster node undrain " + ring.Quoted(name)}
+			open.Text = name + " is drained: it has no masterships"
+			open.EndedBy = []string{"ringmaster node undrain " + ring.Quoted(name)}
 		case messages.StandingState_STANDING_STATE_LEAVING:
-			open.Text, open.EndedBy = name+" is being decommissioned: its replicas move to other nodes", []string{
+			open.Text = name + " is being decommissioned: its replicas move to other nodes"
+			open.EndedBy = []string{
 				"ringmaster node recommission " + ring.Quoted(name),
 			}
 		case messages.StandingState_STANDING_STATE_QUARANTINED:
-			open.Text, open.EndedBy = name+" is quarantined: "+ReasonOrUnknown(s.GetReason()), []string{
+			open.Text = name + " is quarantined: " + ReasonOrUnknown(s.GetReason())
+			open.EndedBy = []string{
 				"ringmaster node recommission " + ring.Quoted(name),
 			}
 		default:

@@ -54,7 +54,8 @@ func PlanOf(node string, table *messages.Table, view *messages.OwnerView) PlanVi
 	for _, a := range view.GetPlan() {
 		from := ring.ReplicasOf(table, a.GetPartition())
 		move := changeOf(table, from, goalOf(a))
-		move.Partition, move.Reason = a.GetPartition(), a.GetReason()
+		move.Partition = a.GetPartition()
+		move.Reason = a.GetReason()
 		v.Copies += len(move.Added)
 		v.Moves = append(v.Moves, move)
 		goals[a.GetPartition()] = goalOf(a)
@@ -65,7 +66,8 @@ func PlanOf(node string, table *messages.Table, view *messages.OwnerView) PlanVi
 		}
 	}
 	if v.Moving == 0 {
-		v.ID, v.Waits = "", settlingMembers(table, view)
+		v.ID = ""
+		v.Waits = settlingMembers(table, view)
 	}
 	v.Nodes = planNodes(table, goals)
 	return v

@@ -169,7 +169,10 @@ func sameNodes(a, b []*messages.ReplicaAddress) bool {
 // moveOf converts a move of the ring owner.
 func moveOf(table *messages.Table, m *messages.OwnerMove) MoveView {
 	v := changeOf(table, m.GetFrom(), m.GetTo())
-	v.Partition, v.Reason, v.Step, v.Since = m.GetPartition(), m.GetReason(), m.GetStep(), TimeOf(m.GetSince())
+	v.Partition = m.GetPartition()
+	v.Reason = m.GetReason()
+	v.Step = m.GetStep()
+	v.Since = TimeOf(m.GetSince())
 	v.Group = ring.GroupOf(table, v.Partition)
 	nodes := map[uint64]string{}
 	for _, r := range m.GetTo() {

@@ -61,7 +61,8 @@ func RingOf(table *messages.Table, route *messages.Route) RingView {
 		p := RingAssigned{ID: id, Replicas: []string{}}
 		if id != ring.SystemPartition {
 			from, to := ring.Slice(id, table.GetPartitionCount())
-			p.From, p.To = fmt.Sprintf("%016x", from), fmt.Sprintf("%016x", to)
+			p.From = fmt.Sprintf("%016x", from)
+			p.To = fmt.Sprintf("%016x", to)
 		}
 		if id < uint64(len(route.GetMasters())) {
 			if node := route.GetMasters()[id]; node != "" {

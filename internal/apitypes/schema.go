@@ -114,9 +114,12 @@ func (v *SchemaView) field(fd protoreflect.FieldDescriptor) SchemaField {
 	case protoreflect.BoolKind:
 		f.JSON = "boolean"
 	case protoreflect.MessageKind, protoreflect.GroupKind:
-		f.Type, f.JSON, f.Message, f.WellKnown = "message", "object", v.add(fd.Message()), wellKnown(fd.Message())
+		f.Type, f.JSON = "message", "object"
+		f.Message = v.add(fd.Message())
+		f.WellKnown = wellKnown(fd.Message())
 	case protoreflect.EnumKind:
-		f.JSON, f.Enum = "string", string(fd.Enum().FullName())
+		f.JSON = "string"
+		f.Enum = string(fd.Enum().FullName())
 		if f.Enum == "google.protobuf.NullValue" {
 			break
 		}

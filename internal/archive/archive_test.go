@@ -119,7 +119,8 @@ func (r *rig) wantEntries(partition, after uint64, near time.Time, want string) 
 				if e.Index == after+1 && g.GetGroup() <= partition && partition < g.GetGroup()+uint64(g.GetCount()) {
 					effects, err := rows.DecodeEffects(e.Data)
 					check(r.t, err)
-					got, after = append(got, effects.GetTurns()[0].GetKey()), e.Index
+					got = append(got, effects.GetTurns()[0].GetKey())
+					after = e.Index
 				}
 			}
 		}
@@ -169,7 +170,8 @@ func TestBacklogClaimsOnlyWhatItHas(t *testing.T) {
 func TestRangesEndAtSplits(t *testing.T) {
 	for _, applied := range []uint64{12, 13} {
 		r, parent := newRig(t, NewMemory())
-		child, split := newWriter("n2"), &messages.LogSplit{Index: 12, First: 3, Last: 4}
+		child := newWriter("n2")
+		split := &messages.LogSplit{Index: 12, First: 3, Last: 4}
 		r.commit(1, 11, applied, parent)
 		r.commit(3, 13, 14, child)
 		if r.round(child, r.master(3, 2, 14)) {
@@ -353,7 +355,8 @@ func TestPruneInDirectoryAndStore(t *testing.T) {
 		var needs, base time.Time
 		for index := uint64(11); index <= 30; index++ {
 			if index == 29 {
-				needs, base = NeededFrom(r.progress), r.now
+				needs = NeededFrom(r.progress)
+				base = r.now
 			}
 			r.commit(1, index, index, w)
 			r.round(w, r.master(1, 4, index))

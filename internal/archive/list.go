@@ -67,7 +67,7 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 		if err != nil {
 			return s, err
 		}
-		if read == newestHeadersMax || progress != nil && !o.Time.After(NeededFrom(progress)) {
+		if read == newestHeadersMax || (progress != nil && !o.Time.After(NeededFrom(progress))) {
 			break
 		}
 		read++
@@ -78,7 +78,8 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 			s.Problem = err.Error()
 		default:
 			if progress == nil {
-				progress, s.Encrypted = h.GetProgress(), h.GetEncrypted()
+				progress = h.GetProgress()
+				s.Encrypted = h.GetEncrypted()
 			}
 			headers = append(headers, h)
 			s.recorded = max(s.recorded, NewestSegment(h.GetProgress()))
@@ -87,7 +88,8 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 	for _, h := range slices.Backward(headers) {
 		Record(progress, h)
 	}
-	s.Progress, s.RecoveryPoint = progress, Complete(progress)
+	s.Progress = progress
+	s.RecoveryPoint = Complete(progress)
 	s.Gaps = slices.DeleteFunc(Gaps(progress), func(g backups.Gap) bool { return !g.To.IsZero() && !g.To.After(s.From) })
 	return s, nil
 }

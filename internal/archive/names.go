@@ -110,7 +110,8 @@ func (c Chain) hourKey(t time.Time) string { return path.Join(c.Name(), t.UTC().
 
 // keyOf returns the key of a segment. The digest of its header separates segments with equal times.
 func keyOf(h *messages.ArchiveHeader, digest []byte) string {
-	at, mark := timeOf(h.GetTime()), ""
+	at := timeOf(h.GetTime())
+	mark := ""
 	if h.GetErases() {
 		mark = erasesMark
 	}

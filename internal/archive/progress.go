@@ -109,7 +109,8 @@ func openGap(p *messages.ArchiveProgress) *messages.ArchiveGap {
 func change(p *messages.ArchiveProgress, first uint64, count uint32, do func(*messages.ArchivePosition)) {
 	var all []*messages.ArchivePosition
 	for _, old := range p.GetPositions() {
-		from, to := old.GetFirst(), old.GetFirst()+uint64(old.GetCount())
+		from := old.GetFirst()
+		to := old.GetFirst() + uint64(old.GetCount())
 		bounds := []uint64{from, min(max(first, from), to), min(max(first+uint64(count), from), to), to}
 		for i := range 3 {
 			if bounds[i] == bounds[i+1] {
@@ -148,7 +149,7 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 		change(p, r.GetGroup(), r.GetCount(), func(position *messages.ArchivePosition) {
 			// A segment that sorts before its predecessor would be missed by readers, and pruned too early.
 			if h.GetTime() < position.GetSegment() || r.GetLast() < position.GetIndex() ||
-				continues(position) && r.GetAfter() > position.GetIndex() {
+				(continues(position) && r.GetAfter() > position.GetIndex()) {
 				return
 			}
 			if position.GetLost() {
@@ -157,7 +158,9 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 				}
 				position.Lost = false
 			}
-			position.Index, position.LogTime, position.Segment = r.GetLast(), r.GetLogTime(), h.GetTime()
+			position.Index = r.GetLast()
+			position.LogTime = r.GetLogTime()
+			position.Segment = h.GetTime()
 			if r.GetComplete() != 0 {
 				position.Complete = r.GetComplete()
 			}

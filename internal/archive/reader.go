@@ -107,7 +107,8 @@ func segmentError(o Object, err error) error {
 // the time of those entries, and only saves reads: clocks may have disagreed. So Start goes back until the progress in a
 // header is at or below each index. All segments that continue a position sort after the one that has set it.
 func (r *Reader) Start(ctx context.Context, after map[uint64]uint64, near time.Time) (time.Time, error) {
-	start, open := near, maps.Clone(after)
+	start := near
+	open := maps.Clone(after)
 	delete(open, ring.SystemPartition)
 	for o, err := range r.segmentsBefore(ctx, near) {
 		if err != nil {

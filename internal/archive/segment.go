@@ -95,7 +95,8 @@ func (e *encoder) add(value []byte) (time int64, err error) {
 	if entry.Time != 0 && (e.oldest == 0 || entry.Time < e.oldest) {
 		e.oldest = entry.Time
 	}
-	e.bytes, e.erases = e.bytes+len(value), e.erases || hasErasure(entry.Data)
+	e.erases = e.erases || hasErasure(entry.Data)
+	e.bytes += len(value)
 	_, lengthErr := e.compressor.Write(binary.AppendUvarint(nil, uint64(len(value))))
 	_, err = e.compressor.Write(value)
 	return entry.Time, cmp.Or(lengthErr, err)
@@ -107,7 +108,8 @@ func (e *encoder) finish(h *messages.ArchiveHeader, recipients []string) (*Uploa
 			return nil, err
 		}
 	}
-	h.Oldest, h.Erases, h.Encrypted = cmp.Or(e.oldest, h.GetTime()), e.erases, len(recipients) > 0
+	h.Oldest = cmp.Or(e.oldest, h.GetTime())
+	h.Erases, h.Encrypted = e.erases, len(recipients) > 0
 	header, err := proto.MarshalOptions{Deterministic: true}.Marshal(h)
 	if err != nil {
 		return nil, err
@@ -250,7 +252,8 @@ func decode(key string, content []byte, identities []string) (*Segment, error) {
 				return nil, fmt.Errorf("entry %d of group %d is missing or malformed", index+1, r.GetGroup())
 			}
 			e.Index = index + 1
-			s.Entries[i], values = append(s.Entries[i], e), values[size:]
+			s.Entries[i] = append(s.Entries[i], e)
+			values = values[size:]
 		}
 	}
 	return s, nil

@@ -135,7 +135,8 @@ func (w *Writer) Build(p *messages.ArchiveProgress, logs []*messages.CommittedLo
 		return nil, nil
 	}
 	h.Time = max(h.GetTime(), NewestSegment(p)+1)
-	h.Limits, h.Progress = logs[0].GetLimits(), proto.CloneOf(p)
+	h.Limits = logs[0].GetLimits()
+	h.Progress = proto.CloneOf(p)
 	return e.finish(h, w.Recipients)
 }
 
@@ -169,7 +170,8 @@ func (w *Writer) read(l *messages.CommittedLog, after uint64, e *encoder, now ti
 		}
 		stamp, err := e.add(value)
 		// Times never decrease within a log, so all earlier writes are in the range.
-		r.Last, r.Complete = index, max(r.GetComplete(), min(stamp, now.UnixNano()))
+		r.Last = index
+		r.Complete = max(r.GetComplete(), min(stamp, now.UnixNano()))
 		return err
 	})
 	// Review finds a damaged entry missing, once it is the next one.

@@ -23,7 +23,8 @@ func TestDelay(t *testing.T) {
 		{Policy{Backoff: 1, MaxBackoff: math.MaxInt64}, 200, delayMax},
 		{Policy{Backoff: math.MaxInt64}, 2, delayMax},
 	} {
-		longest, shortest := test.policy.Delay(test.failures, 0), test.policy.Delay(test.failures, uint64(test.most/2))
+		longest := test.policy.Delay(test.failures, 0)
+		shortest := test.policy.Delay(test.failures, uint64(test.most/2))
 		if longest != test.most || shortest != test.most-test.most/2 {
 			t.Errorf("%+v after %d failures: %v to %v, want up to %v", test.policy, test.failures, shortest, longest, test.most)
 		}

@@ -96,9 +96,11 @@ func Failure(err error) *messages.Rejection {
 	if err == nil {
 		return nil
 	}
-	code, text := CodeError, fmt.Sprint(err) // fmt survives an Error method that panics
+	code := CodeError
+	text := fmt.Sprint(err) // fmt survives an Error method that panics
 	if e, ok := errors.AsType[*Error](err); ok {
-		code, text = e.Code, cmp.Or(e.Message, text)
+		code = e.Code
+		text = cmp.Or(e.Message, text)
 	}
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	if len(text) > messageBytesMax {

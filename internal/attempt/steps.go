@@ -32,7 +32,8 @@ func After(row *messages.Work, cause *messages.Cause, rejection *messages.Reject
 		}
 	} else {
 		state = shallowCopy(before, &messages.TaskState{})
-		state.Reports, state.ReportRejection = cause.GetReport().GetNumber(), rejection
+		state.Reports = cause.GetReport().GetNumber()
+		state.ReportRejection = rejection
 		if rejection == nil {
 			state.Checkpoint = append([]byte{}, cause.GetReport().GetPayload()...) // an empty report is not nil
 		}

@@ -39,7 +39,8 @@ func checkAll[T integer](t *testing.T, largest int) {
 	for first := range largest + 1 {
 		for limit := range largest + 1 {
 			for n := range uint8(10) {
-				if got, want := Delay(T(first), T(limit), n), T(min(first<<n, limit)); got != want {
+				got := Delay(T(first), T(limit), n)
+				if want := T(min(first<<n, limit)); got != want {
 					t.Fatalf("Delay[%T](%d, %d, %d) = %d, want %d", got, first, limit, n, got, want)
 				}
 			}

@@ -316,7 +316,8 @@ func TestDamageIsListed(t *testing.T) {
 }
 
 func TestOtherFilesAreLeftAlone(t *testing.T) {
-	s, dir := s3test.Start(t), t.TempDir()
+	s := s3test.Start(t)
+	dir := t.TempDir()
 	others := []string{"b/notes.txt", "photos.tar", "site/manifest.json", "b.partial-notes"}
 	write(t, s.Location("b"), 1, "rows")
 	write(t, Join(dir, "b"), 1, "rows")
@@ -339,7 +340,8 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 }
 
 func TestCopiesBetweenStoreAndDisk(t *testing.T) {
-	s, dir := s3test.Start(t), t.TempDir()
+	s := s3test.Start(t)
+	dir := t.TempDir()
 	write(t, s.Location("b"), 1, "rows")
 	for _, key := range s.Keys() {
 		check(t, os.WriteFile(filepath.Join(dir, filepath.Base(key)), s.Get(key), 0o600))
@@ -362,7 +364,8 @@ func TestEncryption(t *testing.T) {
 	check(t, err)
 	stranger, _, err := NewKey()
 	check(t, err)
-	dir, plain := filepath.Join(t.TempDir(), "b"), t.TempDir()
+	dir := filepath.Join(t.TempDir(), "b")
+	plain := t.TempDir()
 	write(t, dir, 1, "secret rows", s3test.Recipient, secondRecipient)
 	wantContent(t, dir, "secret rows", stranger, second)
 	if _, err := read(t, dir); !errors.Is(err, ErrNoIdentity) {
@@ -383,7 +386,7 @@ func TestEncryption(t *testing.T) {
 		stored, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		check(t, err)
 		if bytes.Contains(stored, []byte("secret")) ||
-			e.Name() != SumsName && !bytes.Contains(sums, fmt.Appendf(nil, "%x  %s\n", sha256.Sum256(stored), e.Name())) {
+			(e.Name() != SumsName && !bytes.Contains(sums, fmt.Appendf(nil, "%x  %s\n", sha256.Sum256(stored), e.Name()))) {
 			t.Errorf("%s is readable, or has no checksum", e.Name())
 		}
 		if name, encrypted := strings.CutSuffix(e.Name(), ".age"); encrypted {

@@ -93,7 +93,8 @@ func Create(ctx context.Context, location string, recipients []string) (*Draft, 
 		if err != nil {
 			return nil, err
 		}
-		d.identities, d.recipients = []age.Identity{identity}, append(d.recipients, recipient)
+		d.identities = []age.Identity{identity}
+		d.recipients = append(d.recipients, recipient)
 	}
 	if p.remote() {
 		d.target, err = claim(ctx, p, location)
@@ -196,9 +197,11 @@ func (d *Draft) Commit(m *messages.BackupManifest) error {
 	}
 	text = append(text, '\n')
 	sum := sha256.Sum256(text)
-	sums, names := appendSum(nil, ManifestName, sum[:]), []string{ManifestName, SumsName}
+	sums := appendSum(nil, ManifestName, sum[:])
+	names := []string{ManifestName, SumsName}
 	for _, f := range m.GetFiles() {
-		sums, names = appendSum(sums, f.GetName(), f.GetSha256()), append(names, f.GetName())
+		sums = appendSum(sums, f.GetName(), f.GetSha256())
+		names = append(names, f.GetName())
 	}
 	if err := writeFile(d.File, SumsName, sums); err != nil {
 		return err
@@ -218,10 +221,12 @@ func (d *Draft) Commit(m *messages.BackupManifest) error {
 // writeSummary writes the files that an encrypted backup has in the clear, and returns the names of
 // all its files.
 func (d *Draft) writeSummary(m *messages.BackupManifest) ([]string, error) {
-	s, names := summaryOf(m), slices.Sorted(maps.Keys(d.files))
+	s := summaryOf(m)
+	names := slices.Sorted(maps.Keys(d.files))
 	var sums []byte
 	for _, name := range names {
-		s.Files[name], sums = d.files[name].size, appendSum(sums, name, d.files[name].sha256)
+		s.Files[name] = d.files[name].size
+		sums = appendSum(sums, name, d.files[name].sha256)
 	}
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {

@@ -98,7 +98,8 @@ func Survey(ctx context.Context, location string) (entries []Entry, itself bool,
 }
 
 func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[string]time.Time) ([]Entry, error) {
-	found, refusals := make([]*Entry, len(children)), make([]error, len(children))
+	found := make([]*Entry, len(children))
+	refusals := make([]error, len(children))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelRequests)
 	if !p.remote() {
@@ -108,7 +109,8 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 		group.Go(func() (err error) {
 			found[i], err = describe(ctx, p.child(name), bucket, children[name])
 			if concernsOneBackup(err) {
-				found[i], refusals[i] = unreadable(p.child(name), found[i], err), err
+				found[i] = unreadable(p.child(name), found[i], err)
+				refusals[i] = err
 				return nil
 			}
 			return err
@@ -146,7 +148,8 @@ func unreadable(p place, e *Entry, why error) *Entry {
 			e.Time = info.ModTime().UTC()
 		}
 	}
-	e.State, e.Problem = Damaged, why.Error()
+	e.Problem = why.Error()
+	e.State = Damaged
 	return e
 }
 
@@ -180,7 +183,8 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		return e, err
 	}
 	if err := cmp.Or(s.foreign, err); err != nil {
-		e.State, e.Problem = Damaged, err.Error()
+		e.Problem = err.Error()
+		e.State = Damaged
 		return e, nil
 	}
 	e.State, e.ID, e.Cluster, e.Time, e.Chain = Complete, sum.ID, sum.Cluster, sum.Time, sum.Chain
@@ -199,7 +203,7 @@ func childrenOnDisk(path string) (map[string]time.Time, error) {
 	children := map[string]time.Time{}
 	for _, e := range entries {
 		// A link, such as "latest", would count its backup twice.
-		if e.IsDir() && e.Name() != "lost+found" || e.Type().IsRegular() && strings.HasSuffix(e.Name(), tarSuffix) {
+		if (e.IsDir() && e.Name() != "lost+found") || (e.Type().IsRegular() && strings.HasSuffix(e.Name(), tarSuffix)) {
 			children[e.Name()] = time.Time{}
 		}
 	}

@@ -76,7 +76,7 @@ func parse(location string) (place, error) {
 		return place{}, errors.New("a location has no parameters; set AWS_ENDPOINT_URL and AWS_REGION")
 	}
 	for part := range strings.SplitSeq(key, "/") {
-		if key != "" && part == "" || part == "." || part == ".." ||
+		if (key != "" && part == "") || part == "." || part == ".." ||
 			!utf8.ValidString(part) || strings.ContainsFunc(part, unicode.IsControl) {
 			return place{}, fmt.Errorf("the location %.200q has the invalid part %.80q", location, part)
 		}

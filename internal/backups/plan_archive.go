@@ -90,7 +90,8 @@ func (s *ScheduleState) NeedsBase(now Base) bool {
 
 // SetBase records the state of the archive in the attempt that has just begun, and returns that attempt.
 func (s *ScheduleState) SetBase(b Base) Attempt {
-	s.Running.Base, s.FirstChain = b, cmp.Or(s.FirstChain, b.Epoch)
+	s.FirstChain = cmp.Or(s.FirstChain, b.Epoch)
+	s.Running.Base = b
 	return *s.Running
 }
 

@@ -19,7 +19,8 @@ func TestRecoveryPointFollowsBackupsAndGaps(t *testing.T) {
 	}
 	want := func(now int, point time.Time, behind, needsBase bool, gaps ...Gap) {
 		t.Helper()
-		v, open := s.ArchiveView(chain, at(now)), len(gaps) > 0 && gaps[len(gaps)-1].To.IsZero()
+		v := s.ArchiveView(chain, at(now))
+		open := len(gaps) > 0 && gaps[len(gaps)-1].To.IsZero()
 		if !v.RecoveryPoint.Equal(point) || v.Behind != behind || v.Gap != open || !slices.Equal(v.Gaps, gaps) ||
 			s.NeedsBase(chain.Base) != needsBase {
 			t.Errorf("at minute %d: %+v; needs a base backup: %v", now, v, s.NeedsBase(chain.Base))
@@ -28,7 +29,8 @@ func TestRecoveryPointFollowsBackupsAndGaps(t *testing.T) {
 	want(0, time.Time{}, false, false)
 	want(2, time.Time{}, true, false)
 	backUp(2) // before the chain had started
-	chain.Base.Running, chain.Complete = true, at(5)
+	chain.Base.Running = true
+	chain.Complete = at(5)
 	want(5, at(2), true, true)
 	backUp(6)
 	want(6, at(6), false, false)
@@ -36,9 +38,12 @@ func TestRecoveryPointFollowsBackupsAndGaps(t *testing.T) {
 	want(10, at(10), false, false)
 	want(12, at(10), true, false)
 
-	chain.Base.Gaps, chain.Base.Running, chain.Gaps = 1, false, []Gap{{Number: 1, From: at(10)}}
+	chain.Base.Gaps, chain.Base.Running = 1, false
+	chain.Gaps = []Gap{{Number: 1, From: at(10)}}
 	want(12, at(10), true, false, Gap{Number: 1, From: at(10)})
-	chain.Base.Running, chain.Complete, chain.Gaps[0].To = true, at(20), at(19)
+	chain.Base.Running = true
+	chain.Complete = at(20)
+	chain.Gaps[0].To = at(19)
 	want(20, at(10), true, true, Gap{Number: 1, From: at(10)})
 	backUp(21)
 	chain.Complete = at(22)

@@ -40,7 +40,8 @@ func (w *world) wantRole(role Role, backups int) {
 
 // copied returns an owner with one backup, and a copy of its disks.
 func copied(t *testing.T) (l *site, original, clone *world) {
-	l, original = &site{}, newWorld(t, hourly(1, 0))
+	l = &site{}
+	original = newWorld(t, hourly(1, 0))
 	l.start(original)
 	original.wantRole(Owner, 0)
 	original.backUp(Result{})

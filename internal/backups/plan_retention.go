@@ -58,7 +58,8 @@ func (s *ScheduleState) Reconcile(inv Inventory) (pruned bool) {
 
 // retain moves the backups that the rules do not keep to the garbage.
 func (s *ScheduleState) retain() (pruned bool) {
-	keep, maxAge := cmp.Or(s.Schedule.Keep, KeepMax), s.Schedule.MaxAge()
+	keep := cmp.Or(s.Schedule.Keep, KeepMax)
+	maxAge := s.Schedule.MaxAge()
 	var kept []RunRecord
 	newer, haveGood := 0, false
 	// superseded is when the next good backup began.
@@ -75,7 +76,7 @@ func (s *ScheduleState) retain() (pruned bool) {
 		if b.good() {
 			superseded = b.Started.Elapsed
 		}
-		expired := newer >= keep || maxAge > 0 && age > maxAge
+		expired := newer >= keep || (maxAge > 0 && age > maxAge)
 		// The newest backup stays, and so does every complete one up to the last good one: an
 		// unavailable one may return.
 		if expired && !s.holds(&b) && newer > 0 && (haveGood || b.Partial) {

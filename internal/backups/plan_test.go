@@ -39,7 +39,10 @@ func (w *world) set(s Schedule) {
 	w.Set(s, w.now)
 }
 
-func (w *world) pass(d time.Duration) { w.now, w.Elapsed = w.now.Add(d), w.Elapsed+d }
+func (w *world) pass(d time.Duration) {
+	w.now = w.now.Add(d)
+	w.Elapsed += d
+}
 
 func (w *world) begin(node string) Attempt {
 	w.t.Helper()
@@ -148,7 +151,8 @@ func TestSupersededAttemptCannotCount(t *testing.T) {
 		if w.Schedule != nil && w.begin("n2").Name == old.Name {
 			t.Errorf("%s: two attempts have one name", name)
 		}
-		if a, b := w.Succeed(old, Result{}), w.Fail(old, "late", w.now); !errors.Is(a, ErrSuperseded) || !errors.Is(b, ErrSuperseded) {
+		a := w.Succeed(old, Result{})
+		if b := w.Fail(old, "late", w.now); !errors.Is(a, ErrSuperseded) || !errors.Is(b, ErrSuperseded) {
 			t.Errorf("%s: the old attempt ends with %v and %v", name, a, b)
 		}
 		// Its writer may still add files.
@@ -182,7 +186,8 @@ func TestRetriesBackOff(t *testing.T) {
 		w.pass(1)
 		delays = append(delays, delay.String())
 	}
-	if got, want := strings.Join(delays, " "), "2s 4s 8s 16s 32s 1m4s 2m8s 4m16s 5m0s 5m0s 20m0s 1h0m0s"; got != want {
+	want := "2s 4s 8s 16s 32s 1m4s 2m8s 4m16s 5m0s 5m0s 20m0s 1h0m0s"
+	if got := strings.Join(delays, " "); got != want {
 		t.Errorf("the delays are %s, want %s", got, want)
 	}
 	if v := w.view(); v.FailuresInARow != 12 || len(v.Failures) != failuresMax || v.Failures[0].Cause != "down;  [2J" || !v.Overdue {
@@ -311,7 +316,8 @@ func TestGarbageNeverCounts(t *testing.T) {
 	for seed := range uint64(50) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t, hourly(1+rng.IntN(3), time.Duration(rng.IntN(4))*time.Hour))
-		attempts, everGarbage, hadGood := []Attempt{w.begin("n0")}, map[Place]bool{}, false
+		attempts := []Attempt{w.begin("n0")}
+		everGarbage, hadGood := map[Place]bool{}, false
 		for range 200 {
 			switch a := attempts[max(0, len(attempts)-1-rng.IntN(3))]; rng.IntN(7) {
 			case 0:
@@ -335,7 +341,7 @@ func TestGarbageNeverCounts(t *testing.T) {
 				everGarbage[g.Place] = true
 			}
 			if slices.ContainsFunc(w.Backups, func(b RunRecord) bool { return everGarbage[b.Place] }) ||
-				w.Running != nil && everGarbage[w.Running.Place] {
+				(w.Running != nil && everGarbage[w.Running.Place]) {
 				t.Fatalf("seed %d: garbage counts in %+v", seed, w.ScheduleState)
 			}
 			if hadGood && w.lastGood() == nil {

@@ -89,11 +89,13 @@ func (s *ScheduleState) View(now time.Time, join func(location, name string) str
 	if s.Schedule == nil {
 		return v
 	}
-	v.Failures, v.FailuresInARow, v.PruneError = append(v.Failures, s.Failures...), s.Streak, s.PruneError
+	v.Failures = append(v.Failures, s.Failures...)
+	v.FailuresInARow, v.PruneError = s.Streak, s.PruneError
 	if o := &s.Ownership; o.Location == s.Schedule.Location {
 		v.Abandoning, v.WentBack = o.Abandoning, o.WentBack
 	}
-	good, since := s.lastGood(), Stamp{s.Since, s.Elapsed}
+	good := s.lastGood()
+	since := Stamp{s.Since, s.Elapsed}
 	for i := range s.Backups {
 		b := &s.Backups[i]
 		if !s.current(b) {

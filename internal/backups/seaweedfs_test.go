@@ -28,7 +28,8 @@ func startSeaweedFS(t *testing.T) {
 	store := seaweedfs.Server{Dir: t.TempDir(), Port: port}
 	s3test.Setenv(t, s3test.Env("http://"+store.Address()))
 	t.Setenv("AWS_MAX_ATTEMPTS", "")
-	store.Key, store.Secret = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+	store.Key = os.Getenv("AWS_ACCESS_KEY_ID")
+	store.Secret = os.Getenv("AWS_SECRET_ACCESS_KEY")
 	args, env, err := store.Prepare()
 	check(t, err)
 	var output strings.Builder

@@ -105,7 +105,7 @@ func TestSaveKeepsHandwrittenFiles(t *testing.T) {
 			}
 		}
 		changed, err := Save(file, []byte(test.source))
-		if changed != test.changed || (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
+		if changed != test.changed || (err == nil) != (test.err == "") || (err != nil && !strings.Contains(err.Error(), test.err)) {
 			t.Errorf("over %.30q: got %t and %v", test.old, changed, err)
 		}
 		if have, _ := os.ReadFile(file); string(have) != map[bool]string{true: test.source, false: test.old}[test.changed] {

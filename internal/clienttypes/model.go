@@ -65,7 +65,8 @@ func newModel(behaviors []*actors.Behavior) *model {
 }
 
 func kindOf(b *actors.Behavior) kind {
-	k, workflow := kind{name: b.Kind()}, b.Hints().Workflow
+	k := kind{name: b.Kind()}
+	workflow := b.Hints().Workflow
 	if workflow == nil {
 		k.state = b.State().Descriptor()
 	}
@@ -75,7 +76,8 @@ func kindOf(b *actors.Behavior) kind {
 		switch {
 		case m.Internal:
 		case workflow != nil && m.Name == "Start":
-			k.input, k.result = described.request, workflow.Result.Descriptor()
+			k.input = described.request
+			k.result = workflow.Result.Descriptor()
 		case workflow != nil && described.request.FullName().Parent() == "ringmaster.workflow": // the packages know these
 		case workflow != nil && slices.Contains(signals, m):
 			k.signals = append(k.signals, method{name: m.Name, request: described.request})
@@ -104,7 +106,7 @@ func collect(md message, found map[protoreflect.FullName]protoreflect.Descriptor
 	for _, fd := range fieldsOf(md) {
 		switch shape, d := valueOf(fd); {
 		case shape != shapeDeclared:
-		case fd.Enum() != nil || fd.IsMap() && fd.MapValue().Enum() != nil:
+		case fd.Enum() != nil || (fd.IsMap() && fd.MapValue().Enum() != nil):
 			found[d.FullName()] = d
 		default:
 			collect(d.(message), found)

@@ -80,7 +80,8 @@ func (s *script) conversionOf(sh shape, d protoreflect.Descriptor) string {
 func (s *script) messageType(md message) string {
 	var fields []string
 	for _, fd := range fieldsOf(md) {
-		name, value := property(fd.JSONName()), s.typeOf(valueOf(fd))
+		name := property(fd.JSONName())
+		value := s.typeOf(valueOf(fd))
 		switch {
 		case fd.IsMap():
 			value = "{ [key: string]: " + value + " }" // a Record could not contain its own message

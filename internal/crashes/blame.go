@@ -100,12 +100,13 @@ func (g *Guard) suspects(d *Death) (suspects, others []Running) {
 // charge adds a crash to a record, and to the record of its handler if the blame is firm.
 func (g *Guard) charge(r *record, c *messages.Crash) {
 	now := g.cfg.Clock()
-	c.Time, c.Node = r.after(now), g.cfg.Node
+	c.Time = r.after(now)
+	c.Node = g.cfg.Node
 	r.add(c)
 	if r.held(now) && r.described() {
 		g.logHold(r)
 	}
-	if r.Kind == "" || c.GetWeight() != weightNamed && !r.held(now) {
+	if r.Kind == "" || (c.GetWeight() != weightNamed && !r.held(now)) {
 		return
 	}
 	w := handlerOf(r.Kind, r.Method)

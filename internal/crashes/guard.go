@@ -93,7 +93,8 @@ func (g *Guard) Concerns(kind string) bool {
 
 // Admit returns the reply that refuses work, or nil if the work may run now.
 func (g *Guard) Admit(w *Work) *messages.Reply {
-	id, handler := w.id(), handlerOf(w.Kind, w.Method).id()
+	id := w.id()
+	handler := handlerOf(w.Kind, w.Method).id()
 	g.mu.Lock()
 	r := g.records[id]
 	describe := r != nil && !r.described() && r.suspected()
@@ -172,7 +173,8 @@ func (g *Guard) Begin(w *Work) Run {
 	if last := len(g.free) - 1; last >= 0 {
 		run.slot, g.free = g.free[last], g.free[:last]
 	} else {
-		run.slot, g.slots = len(g.slots), append(g.slots, Running{})
+		run.slot = len(g.slots)
+		g.slots = append(g.slots, Running{})
 	}
 	g.write(run.slot, Running{run.id, now})
 	return run
@@ -194,7 +196,8 @@ func (run Run) Leave(finished bool) {
 	g.write(run.slot, Running{})
 	g.free = append(g.free, run.slot)
 	if r := g.records[run.id]; finished && r != nil && r.newest() != nil && r.finishedAt == 0 {
-		r.finishedAt, g.sweptAt = g.cfg.Clock(), 0
+		r.finishedAt = g.cfg.Clock()
+		g.sweptAt = 0
 		delete(g.trials, run.id)
 	}
 }

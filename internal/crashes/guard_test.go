@@ -174,7 +174,9 @@ func TestGoroutineThatOutlivesItsHandler(t *testing.T) {
 // Long tasks run beside one that exits without a report.
 func TestOnlyTheCauseIsHeld(t *testing.T) {
 	for _, after := range []int{0, 3, 100} { // ticks
-		n, poison, crashes := newNode("n1"), task("7"), 0
+		n := newNode("n1")
+		poison := task("7")
+		crashes := 0
 		began := map[string]int{}
 		for tick := 0; n.Admit(poison).GetHold() == 0; tick++ {
 			for i := range 100 {
@@ -235,7 +237,10 @@ func TestHandlerPausesAfterManyCrashes(t *testing.T) {
 }
 
 func TestNodesShareRecords(t *testing.T) {
-	a, b, c, w := newNode("a"), newNode("b"), newNode("c"), task("x")
+	a := newNode("a")
+	b := newNode("b")
+	c := newNode("c")
+	w := task("x")
 	*b.now += int64(48 * time.Minute)
 	for _, n := range []*testNode{a, b} {
 		n.try(w)
@@ -264,7 +269,8 @@ func TestNodesShareRecords(t *testing.T) {
 }
 
 func TestDiscardAndErase(t *testing.T) {
-	n, w := newNode("n1"), call("x")
+	n := newNode("n1")
+	w := call("x")
 	n.crashesOf(w, n.crash)
 	n.Dismiss(n.Holds()[0].ID)
 	if n.Admit(w) == nil || !n.Holds()[0].Dismissed {
@@ -280,7 +286,9 @@ func TestDiscardAndErase(t *testing.T) {
 }
 
 func TestRetryWithoutFixCrashesOneNode(t *testing.T) {
-	a, b, w := newNode("a"), newNode("b"), task("x")
+	a := newNode("a")
+	b := newNode("b")
+	w := task("x")
 	b.now = a.now
 	a.crashesOf(w, a.crash)
 	a.Release(a.Admit(w).GetHold())
@@ -300,14 +308,16 @@ func TestRetryWithoutFixCrashesOneNode(t *testing.T) {
 
 func TestSuspectsAreNamedBeforeAHold(t *testing.T) {
 	n := newNode("n1")
-	guilty, harmless := task("x"), Task(&messages.Work{Kind: "job", Key: "b", Name: "Wait"}, "y")
+	guilty := task("x")
+	harmless := Task(&messages.Work{Kind: "job", Key: "b", Name: "Wait"}, "y")
 	for range 4 { // the last time, only the first task is on trial
 		n.try(guilty)
 		n.try(harmless)
 		n.pass(time.Second)
 		n.kill()
 	}
-	if got, want := n.Suspects(), []string{"task Work of job/a", "task Wait of job/b"}; !slices.Equal(got, want) {
+	want := []string{"task Work of job/a", "task Wait of job/b"}
+	if got := n.Suspects(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	run, _ := n.try(harmless)

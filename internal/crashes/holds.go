@@ -37,7 +37,7 @@ func (g *Guard) Holds() []Hold {
 	defer g.mu.Unlock()
 	var list []Hold
 	for _, r := range g.records {
-		if !r.described() || !r.held(now) || stored(r.Type) && (now-r.refusedAt > int64(refusalMemory) || r.refusedAt < r.DismissedAt) {
+		if !r.described() || !r.held(now) || (stored(r.Type) && (now-r.refusedAt > int64(refusalMemory) || r.refusedAt < r.DismissedAt)) {
 			continue
 		}
 		since := r.newest().GetTime()
@@ -115,7 +115,7 @@ func (g *Guard) Erase(kind, key string) {
 	defer g.mu.Unlock()
 	for _, r := range g.records {
 		own := r.Kind == kind && r.Key == key && r.Type != messages.WorkType_WORK_TYPE_HANDLER
-		if own || r.Type == messages.WorkType_WORK_TYPE_SEND && r.Name == kind+"/"+key {
+		if own || (r.Type == messages.WorkType_WORK_TYPE_SEND && r.Name == kind+"/"+key) {
 			r.ReleasedAt = r.after(now)
 			r.clear(r.ReleasedAt)
 			g.changed()

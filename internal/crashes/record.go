@@ -112,7 +112,8 @@ func (r *record) heldUntil() int64 {
 }
 
 func (r *record) handlerHeldUntil() int64 {
-	last, suspects := r.newest().GetTime(), map[uint64]bool{}
+	last := r.newest().GetTime()
+	suspects := map[uint64]bool{}
 	for _, c := range r.Crashes {
 		if last-c.GetTime() <= int64(handlerWindow) {
 			suspects[c.GetWork()] = true
@@ -142,7 +143,7 @@ func (r *record) add(c *messages.Crash) (added bool) {
 	i, found := slices.BinarySearchFunc(r.Crashes, c, func(a, b *messages.Crash) int {
 		return cmp.Or(cmp.Compare(a.GetTime(), b.GetTime()), cmp.Compare(a.GetNode(), b.GetNode()))
 	})
-	if found || c.GetTime() <= r.ClearedAt || i == 0 && len(r.Crashes) >= crashesMax {
+	if found || c.GetTime() <= r.ClearedAt || (i == 0 && len(r.Crashes) >= crashesMax) {
 		return false
 	}
 	r.Crashes = slices.Insert(r.Crashes, i, c)
@@ -169,14 +170,15 @@ func (r *record) described() bool { return r.Type != messages.WorkType_WORK_TYPE
 // merge adds what another node knows, and reports whether any of it was new.
 func (r *record) merge(m *messages.CrashRecord) bool {
 	changed := m.GetClearedAt() > r.ClearedAt || m.GetReleasedAt() > r.ReleasedAt || m.GetDismissedAt() > r.DismissedAt
-	r.ReleasedAt, r.DismissedAt = max(r.ReleasedAt, m.GetReleasedAt()), max(r.DismissedAt, m.GetDismissedAt())
+	r.ReleasedAt = max(r.ReleasedAt, m.GetReleasedAt())
+	r.DismissedAt = max(r.DismissedAt, m.GetDismissedAt())
 	for _, c := range m.GetCrashes() {
 		changed = r.add(c) || changed
 	}
 	if m.GetClearedAt() > r.ClearedAt {
 		r.clear(m.GetClearedAt())
 	}
-	knowsMore := r.Kind == "" && m.GetKind() != "" || !r.described() && m.GetType() != messages.WorkType_WORK_TYPE_UNSPECIFIED
+	knowsMore := (r.Kind == "" && m.GetKind() != "") || (!r.described() && m.GetType() != messages.WorkType_WORK_TYPE_UNSPECIFIED)
 	if knowsMore && len(r.Crashes) > 0 {
 		r.describe(&Work{Type: m.GetType(), Kind: m.GetKind(), Key: m.GetKey(), Method: m.GetMethod(), Name: m.GetName()})
 		return true

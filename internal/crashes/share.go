@@ -96,7 +96,7 @@ func (g *Guard) sweep() {
 	now := g.cfg.Clock()
 	for id, r := range g.records {
 		settled := r.finishedAt != 0 && (r.named() == 0 || now-r.finishedAt >= int64(settleTime))
-		if settled && r.heldUntil() != forever || r.stale(now) {
+		if (settled && r.heldUntil() != forever) || r.stale(now) {
 			r.clear(r.newest().GetTime())
 			g.changed()
 		}

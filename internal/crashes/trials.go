@@ -70,7 +70,7 @@ func (g *Guard) LinkChanged(node string, failed bool) {
 // awaitsReport reports whether work may have just crashed another node again. Running it here would cost
 // the cluster its majority, for example after a retry without a fix.
 func (g *Guard) awaitsReport(r *record) bool {
-	if r.finishedAt != 0 || r.named() == 0 && r.total() < weightHeld {
+	if r.finishedAt != 0 || (r.named() == 0 && r.total() < weightHeld) {
 		return false
 	}
 	now := g.cfg.Steady()

@@ -30,7 +30,9 @@ func answered(client []byte, number uint64, why *messages.Rejection) *rows.Parse
 }
 
 func TestChains(t *testing.T) {
-	first, middle, marked := prepared("a", 0, 1), prepared("b", 1, 2), prepared("a", 0, 1)
+	first := prepared("a", 0, 1)
+	middle := prepared("b", 1, 2)
+	marked := prepared("a", 0, 1)
 	marked.Value.(*messages.PreparedTurn).Committed = true
 	for name, test := range map[string]struct {
 		rows []*rows.Parsed

@@ -20,7 +20,7 @@ func TestReplace(t *testing.T) {
 		}
 	}
 	info, err := os.Stat(name)
-	if err != nil || runtime.GOOS != "windows" && info.Mode() != 0o600 {
+	if err != nil || (runtime.GOOS != "windows" && info.Mode() != 0o600) {
 		t.Errorf("mode %v, %v; want 0600", info.Mode(), err)
 	}
 	if all, err := os.ReadDir(dir); err != nil || len(all) != 1 {

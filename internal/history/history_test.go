@@ -39,7 +39,8 @@ func TestLeft(t *testing.T) {
 		return &messages.LogMark{Index: index, Time: second * 1e9}
 	}
 	// The log had entry 90 at second 50, went back to entry 20, and continued at second 60.
-	eras, end := WithEra(WithEra(nil, mark(2, 1)), mark(21, 60)), mark(70, 80)
+	eras := WithEra(WithEra(nil, mark(2, 1)), mark(21, 60))
+	end := mark(70, 80)
 	for _, c := range []struct {
 		mark *messages.LogMark
 		want bool

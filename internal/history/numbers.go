@@ -41,7 +41,7 @@ func RunStart(n uint64) uint64 {
 }
 
 // Follows reports whether a counter can use n directly after previous.
-func Follows(previous, n uint64) bool { return n == previous+1 || n > previous && n == RunStart(n) }
+func Follows(previous, n uint64) bool { return n == previous+1 || (n > previous && n == RunStart(n)) }
 
 // FirstNumber returns the lowest number that the master of a term can have used, given the eras up to that term.
 func FirstNumber(term uint64, eras []*messages.LogMark) uint64 {

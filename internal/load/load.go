@@ -90,7 +90,8 @@ func (l *Load) Chain(start func(done func(error))) {
 // Pace starts calls at a fixed rate, however many are open. Latency counts from the time at which a
 // call was due, so a late generator cannot hide a stall. start is as in [Load.Chain].
 func (l *Load) Pace(perSecond int, start func(done func(error))) {
-	s, interval := l.add(), time.Second/time.Duration(perSecond)
+	s := l.add()
+	interval := time.Second / time.Duration(perSecond)
 	go func() {
 		defer l.release()
 		for due := time.Now(); sched.Sleep(l.ctx, time.Until(due)) == nil && l.running(); due = due.Add(interval) {

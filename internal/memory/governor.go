@@ -71,7 +71,8 @@ func (g *Governor) Tick() {
 
 // step takes the number of collections so far, and the part of the heap that the last one found live.
 func (g *Governor) step(cycles uint64, live float64) {
-	collected, share := cycles != g.cycles, g.Share()
+	collected := cycles != g.cycles
+	share := g.Share()
 	g.cycles = cycles
 	g.ticks++
 	switch {

@@ -30,7 +30,8 @@ func UseHugePages() {
 		mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 		defrag, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/defrag")
 		overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
-		godebug, limit := os.Getenv("GODEBUG"), debug.SetMemoryLimit(-1)
+		godebug := os.Getenv("GODEBUG")
+		limit := debug.SetMemoryLimit(-1)
 		if wanted(string(mode), string(overcommit), godebug) && !faultsStall(string(defrag)) {
 			advise(advisedBytes(limit))
 		}

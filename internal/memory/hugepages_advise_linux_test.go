@@ -15,7 +15,8 @@ func advised(t *testing.T, b []byte) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address, inside := reflect.ValueOf(&b[len(b)-1]).Pointer(), false
+	address := reflect.ValueOf(&b[len(b)-1]).Pointer()
+	inside := false
 	for line := range strings.Lines(string(maps)) {
 		var from, to uintptr
 		if _, err := fmt.Sscanf(line, "%x-%x ", &from, &to); err == nil {

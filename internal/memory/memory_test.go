@@ -30,7 +30,8 @@ func TestPartsFitTheBudget(t *testing.T) {
 		if sum := p.GoLimit(0) + p.Outside + p.Margin; sum > budget {
 			t.Errorf("%s: the process may take %s", Format(budget), Format(sum))
 		}
-		if sum, heap := p.Activations+p.Unwritten+p.Calls+p.Watches, p.heapWithin(p.Budget); sum > heap/2 {
+		sum := p.Activations + p.Unwritten + p.Calls + p.Watches
+		if heap := p.heapWithin(p.Budget); sum > heap/2 {
 			t.Errorf("%s: the parts take %s of a heap of %s", Format(budget), Format(sum), Format(heap))
 		}
 	}
@@ -71,7 +72,8 @@ func TestDocumentedSizes(t *testing.T) {
 }
 
 func TestSharedMachineGetsModestParts(t *testing.T) {
-	shared, reserved := Request{}.planFor(64*gib, 0, 0), Request{Budget: sharedMax}.planFor(64*gib, 0, 0)
+	shared := Request{}.planFor(64*gib, 0, 0)
+	reserved := Request{Budget: sharedMax}.planFor(64*gib, 0, 0)
 	if shared.Activations != reserved.Activations || shared.Cache != reserved.Cache {
 		t.Errorf("got %+v, want the parts of %+v", shared, reserved)
 	}
@@ -87,7 +89,8 @@ func TestPartsFitGOMEMLIMIT(t *testing.T) {
 
 func TestMemoryOutsideTheHeapShrinksIt(t *testing.T) {
 	p := Request{Budget: gib}.planFor(0, 0, 0)
-	if got, want := p.GoLimit(p.Outside+100*mib), p.GoLimit(0)-100*mib; got != want {
+	got := p.GoLimit(p.Outside + 100*mib)
+	if want := p.GoLimit(0) - 100*mib; got != want {
 		t.Errorf("got %s, want %s", Format(got), Format(want))
 	}
 	if got := p.GoLimit(2 * gib); got != heapMin {

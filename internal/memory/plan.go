@@ -105,7 +105,8 @@ func (r Request) planFor(total, limit, goLimit int) Plan {
 	case total > 0:
 		budget, source = total/2, Machine
 	default:
-		budget, source = size(sharedMax), Assumed
+		budget = size(sharedMax)
+		source = Assumed
 	}
 	p := r.divide(max(wholeMiB(budget), Min), source, goLimit)
 	p.Available = cmp.Or(limit, total)

@@ -41,7 +41,8 @@ func TestJSON(t *testing.T) {
 		_, _ = io.WriteString(w, "7")
 	}))
 	defer node.Close()
-	c, address := Client{Do: node.Client().Do, Secure: true, BytesMax: bytesMax}, node.Listener.Addr().String()
+	c := Client{Do: node.Client().Do, Secure: true, BytesMax: bytesMax}
+	address := node.Listener.Addr().String()
 
 	r := Request{Method: http.MethodPost, Address: address, Path: "/v1/a%2Fb?c=d", Header: map[string]string{"Authorization": "Bearer t"}}
 	if err := c.JSON(t.Context(), r, []int{1}, nil); err != nil {

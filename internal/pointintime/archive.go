@@ -47,7 +47,8 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 	entries, itself, err := backups.Survey(ctx, location)
 	if err == nil && itself {
 		named := entries[0]
-		location, cluster = parent(named.Location), named.Cluster
+		location = parent(named.Location)
+		cluster = named.Cluster
 		entries, err = backups.List(ctx, location)
 		entries = slices.DeleteFunc(entries, func(e backups.Entry) bool { return e.Time.After(named.Time) })
 	}
@@ -59,7 +60,7 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 		damaged = entries[i]
 	}
 	entries = slices.DeleteFunc(entries, func(e backups.Entry) bool {
-		return e.State != backups.Complete || cluster != "" && e.Cluster != cluster
+		return e.State != backups.Complete || (cluster != "" && e.Cluster != cluster)
 	})
 	switch {
 	case len(entries) == 0 && cluster != "":
@@ -179,7 +180,8 @@ func (a *Archive) PeriodsAround(at time.Time) string {
 	var text strings.Builder
 	for _, p := range slices.Backward(periods[first:min(first+periodsShown, len(periods))]) {
 		// Whole seconds are easier to read, but must be within the period.
-		from, to := p.From.Add(time.Second-1).Truncate(time.Second), p.To.Truncate(time.Second)
+		from := p.From.Add(time.Second - 1).Truncate(time.Second)
+		to := p.To.Truncate(time.Second)
 		if from.Before(to) {
 			fmt.Fprintf(&text, "\n  %s to %s", exact(from, at), exact(to, at))
 		} else {

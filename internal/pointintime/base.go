@@ -17,7 +17,8 @@ func (r *replay) load(ctx context.Context, partition uint64) error {
 	space := rows.Space(0, partition)
 	var applied *messages.AppliedRow
 	err := r.base.Chunks(partition, func(c *messages.BackupChunk) error {
-		ops, arena := make([]rows.Op, 0, len(c.GetRows())), rows.Arena{}
+		ops := make([]rows.Op, 0, len(c.GetRows()))
+		arena := rows.Arena{}
 		for _, row := range c.GetRows() {
 			wanted, err := r.inspect(partition, row)
 			if err != nil {
@@ -34,7 +35,8 @@ func (r *replay) load(ctx context.Context, partition uint64) error {
 		return err
 	}
 	// The sessions of a backup have wall times, as in a log without leaps.
-	applied.Measured, applied.Leaps, applied.Generation = applied.GetMeasured()+applied.GetLeaps(), 0, 0
+	applied.Measured = applied.GetMeasured() + applied.GetLeaps()
+	applied.Leaps, applied.Generation = 0, 0
 	if r.cfg.Only.Kind != "" {
 		applied.Feeds = nil // the result needs no backlog
 	}

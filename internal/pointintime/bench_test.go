@@ -62,7 +62,8 @@ func BenchmarkReplay(b *testing.B) {
 
 // generate archives turns of random actors, with a segment for each group every five seconds.
 func (c *cluster) generate(actorCount, turns int, transfers bool) {
-	random, requests, delivered := rand.New(rand.NewPCG(1, 2)), map[uint64]uint64{}, map[route]uint64{}
+	random := rand.New(rand.NewPCG(1, 2))
+	requests, delivered := map[uint64]uint64{}, map[route]uint64{}
 	groupOf := func(partition uint64) uint64 { return (partition-1)/benchGroupSize*benchGroupSize + 1 }
 	newTurn := func(entries map[uint64]*messages.Entry) (*messages.Turn, uint64) {
 		key := fmt.Sprint("user-", random.IntN(actorCount))
@@ -92,7 +93,8 @@ func (c *cluster) generate(actorCount, turns int, transfers bool) {
 			sending, from := newTurn(rounds[0])
 			if transfers {
 				receiving, to := newTurn(rounds[1])
-				number, reports := c.send(from, to, sending, receiving), rounds[2][groupOf(from)]
+				number := c.send(from, to, sending, receiving)
+				reports := rounds[2][groupOf(from)]
 				receiving.Request.LowWater, delivered[route{from, to}] = delivered[route{from, to}]+1, number
 				reports.Delivered = append(reports.Delivered,
 					&messages.Delivered{Offset: sending.GetOffset(), Partition: to, From: number, Sequence: number})

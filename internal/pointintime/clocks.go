@@ -33,8 +33,10 @@ func (l *logs) findCorrections(ctx context.Context, start time.Time) error {
 		if err != nil {
 			return err
 		}
-		pause, wasStalled := archive.Period{From: cmp.Or(previous, o.Time), To: o.Time}, stalled
-		previous, stalled = o.Time, length(pause) == 1 // see archive.Writer.Build
+		pause := archive.Period{From: cmp.Or(previous, o.Time), To: o.Time}
+		wasStalled := stalled
+		stalled = length(pause) == 1 // see archive.Writer.Build
+		previous = o.Time
 		pauses = append(slices.DeleteFunc(pauses, func(p archive.Period) bool { return length(p) <= length(pause) }), pause)
 		if !stalled || wasStalled {
 			continue

@@ -56,10 +56,12 @@ func (c *cut) add(e *entry) error {
 	log := c.logs[e.group]
 	if log == nil {
 		log = &waitingLog{}
-		c.logs[e.group], c.groups = log, append(c.groups, e.group)
+		c.logs[e.group] = log
+		c.groups = append(c.groups, e.group)
 	}
-	if len(log.entries) == 0 || log.stored == 0 && c.memory >= e.size() {
-		log.entries, c.memory = append(log.entries, e), c.memory-e.size()
+	if len(log.entries) == 0 || (log.stored == 0 && c.memory >= e.size()) {
+		log.entries = append(log.entries, e)
+		c.memory -= e.size()
 		return nil
 	}
 	if log.stored == 0 {
@@ -157,7 +159,8 @@ func (c *cut) pass(log *waitingLog) (passed bool, err error) {
 		c.passed[p] = max(c.passed[p], e.index)
 	}
 	log.entries[0], log.checked = nil, 0
-	log.entries, c.memory = log.entries[1:], c.memory+e.size()
+	log.entries = log.entries[1:]
+	c.memory += e.size()
 	return true, c.refill(e.group, log)
 }
 
@@ -175,7 +178,8 @@ func (c *cut) refill(group uint64, log *waitingLog) error {
 		group: group, index: log.next, data: value[16:],
 		count: int(binary.BigEndian.Uint64(value)), time: int64(binary.BigEndian.Uint64(value[8:])),
 	}
-	log.entries, c.memory = append(log.entries, e), c.memory-e.size()
+	log.entries = append(log.entries, e)
+	c.memory -= e.size()
 	log.stored, log.next = log.stored-1, log.next+1
 	return c.store.write(rows.Op{Kind: rows.Delete, Key: key})
 }

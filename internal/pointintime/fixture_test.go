@@ -54,7 +54,8 @@ func newCluster(tb testing.TB, groups, size uint32) *cluster {
 	c.progress = archive.NewProgress(c.table)
 	var all []uint64
 	for first := uint64(1); first <= uint64(groups*size); first += uint64(size) {
-		c.logs[first], all = &groupLog{count: size, archived: 1}, append(all, first)
+		c.logs[first] = &groupLog{count: size, archived: 1}
+		all = append(all, first)
 	}
 	c.segment(-1, all...)
 	c.emptyBackup(0)
@@ -125,7 +126,8 @@ func (c *cluster) send(from, to uint64, sending, receiving *messages.Turn) (numb
 }
 
 func (c *cluster) commit(group uint64, seconds float64, e *messages.Entry) {
-	e.Term, e.Time = 2, at(seconds).UnixNano()
+	e.Term = 2
+	e.Time = at(seconds).UnixNano()
 	data, err := proto.Marshal(e)
 	c.check(err)
 	c.logs[group].values = append(c.logs[group].values, rows.EncodeLogEntry(e.GetTerm(), 0, data))
@@ -151,7 +153,8 @@ func (c *cluster) segment(seconds float64, groups ...uint64) string {
 		log := c.logs[group]
 		last := log.archived + uint64(len(log.values))
 		h.Ranges = append(h.Ranges, &messages.ArchiveRange{Group: group, Count: log.count, After: log.archived, Last: last, Complete: now})
-		values, log.archived, log.values = append(values, log.values...), last, nil
+		values = append(values, log.values...)
+		log.archived, log.values = last, nil
 	}
 	upload, err := archive.Encode(h, values, []string{c.recipient})
 	c.check(err)

@@ -84,7 +84,8 @@ func (a *Archive) logsAfter(m *messages.BackupManifest, only actors.ActorID, unt
 		l.last = l.first
 	}
 	for _, f := range m.GetFiles() {
-		l.index, l.complete = append(l.index, f.GetIndex()), append(l.complete, m.GetTime())
+		l.index = append(l.index, f.GetIndex())
+		l.complete = append(l.complete, m.GetTime())
 	}
 	return l
 }
@@ -140,11 +141,13 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 
 // readRange visits the new entries of a segment's range.
 func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error {
-	r, until := s.Header.GetRanges()[number], l.until.UnixNano()
+	r := s.Header.GetRanges()[number]
+	until := l.until.UnixNano()
 	if r.GetGroup()+uint64(r.GetCount()) > uint64(len(l.index)) {
 		return fmt.Errorf("the segment %s has partitions that the base backup lacks", s.key)
 	}
-	first, last := max(r.GetGroup(), l.first), min(r.GetGroup()+uint64(r.GetCount())-1, l.last)
+	first := max(r.GetGroup(), l.first)
+	last := min(r.GetGroup()+uint64(r.GetCount())-1, l.last)
 	if first > last || l.complete[first] >= until {
 		return nil
 	}
@@ -153,7 +156,8 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 			l.index[first]+1, r.GetAfter(), r.GetGroup(), s.key))
 	}
 	written := l.writtenBy(s.Header, r)
-	index, complete := l.index[first], r.GetComplete()
+	index := l.index[first]
+	complete := r.GetComplete()
 	if written < s.Header.GetTime() {
 		complete = min(complete, written)
 	}
@@ -176,7 +180,8 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 			complete = until
 			break
 		}
-		e.data, index = bytes.Clone(stored.Data), e.index // an entry that waits must not keep its segment in memory
+		e.data = bytes.Clone(stored.Data) // an entry that waits must not keep its segment in memory
+		index = e.index
 		if err := visit(e); err != nil {
 			return err
 		}

@@ -178,7 +178,7 @@ func (r *replay) apply(e *entry) error {
 	r.Turns += uint64(len(e.effects.GetTurns()))
 	r.unwritten += e.size() + patched
 	// After a split, other batches continue with some of this batch's partitions.
-	if err != nil || r.unwritten < batchBytes && len(e.effects.GetSplit()) == 0 {
+	if err != nil || (r.unwritten < batchBytes && len(e.effects.GetSplit()) == 0) {
 		return err
 	}
 	if r.cfg.Progress != nil {

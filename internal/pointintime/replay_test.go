@@ -20,7 +20,8 @@ import (
 // The receiver's clock is behind, so a cut by time alone would double the money.
 func TestReceivedSendWasSent(t *testing.T) {
 	c := newCluster(t, 2, 1)
-	debit, credit := c.set(1, 1, "debited"), c.set(2, 2, "credited")
+	debit := c.set(1, 1, "debited")
+	credit := c.set(2, 2, "credited")
 	c.send(1, 2, debit, credit)
 	c.turns(2, 1, c.set(2, 2, "opened"))
 	c.turns(2, 2, credit)
@@ -37,7 +38,9 @@ func TestReceivedSendWasSent(t *testing.T) {
 // The receiver's clock is ahead, so a cut by time alone would lose the money. The second send overtakes the first.
 func TestDeliveredSendWasReceived(t *testing.T) {
 	c := newCluster(t, 2, 1)
-	debit, first, second := c.set(1, 1, "debited"), c.set(2, 2, "both"), c.set(2, 2, "second")
+	debit := c.set(1, 1, "debited")
+	first := c.set(2, 2, "both")
+	second := c.set(2, 2, "second")
 	c.send(1, 2, debit, first)
 	c.send(1, 2, debit, second)
 	c.turns(1, 1, debit)
@@ -51,7 +54,8 @@ func TestDeliveredSendWasReceived(t *testing.T) {
 // One node uploads late. The other group's entries wait in the store, also those after its split.
 func TestBacklogAndSplit(t *testing.T) {
 	c := newCluster(t, 2, 2)
-	debit, credit := c.set(1, 1, "debited"), c.set(3, 4, "credited")
+	debit := c.set(1, 1, "debited")
+	credit := c.set(3, 4, "credited")
 	c.send(1, 4, debit, credit)
 	c.turns(1, 1, debit)
 	c.turns(3, 2, credit)
@@ -231,7 +235,8 @@ func TestSameTimeSameID(t *testing.T) {
 	first := id(4)
 	c.turns(1, 6, c.set(1, 1, "second"))
 	c.segment(10, 1, 2)
-	if again, other := id(4), id(3); again != first || other == first {
+	again := id(4)
+	if other := id(3); again != first || other == first {
 		t.Errorf("got the IDs %s and %s for one time, and %s for another", first, again, other)
 	}
 	if got, ok := TimeOfID("backup " + first + " is being restored"); !ok || !got.Equal(at(4)) {
@@ -241,7 +246,9 @@ func TestSameTimeSameID(t *testing.T) {
 
 func TestTurnsOfOneActor(t *testing.T) {
 	c := newCluster(t, 1, 2)
-	id, patch, erase := c.actor(2), c.set(1, 2, ""), c.set(1, 2, "")
+	id := c.actor(2)
+	patch := c.set(1, 2, "")
+	erase := c.set(1, 2, "")
 	patch.Version, patch.State.Change = 2, &messages.StateChange_Delta{Delta: &messages.StateDelta{Prefix: 4, Middle: []byte("ed")}}
 	erase.Erasure, erase.State.Change = &messages.Erasure{}, &messages.StateChange_Deleted{Deleted: true}
 	c.turns(1, 1, c.set(1, 1, "other"), c.set(1, 2, "open"))

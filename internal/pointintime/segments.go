@@ -33,7 +33,8 @@ func loadSegments(ctx context.Context, r *archive.Reader, listed iter.Seq2[archi
 		var loading sync.WaitGroup
 		defer loading.Wait()
 		defer cancel()
-		room, queue := semaphore.NewWeighted(aheadBytes), make(chan *segment, aheadSegments)
+		room := semaphore.NewWeighted(aheadBytes)
+		queue := make(chan *segment, aheadSegments)
 		loading.Go(func() {
 			defer close(queue)
 			for o, err := range listed {

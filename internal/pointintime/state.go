@@ -70,16 +70,19 @@ func (s *State) describe(reached int64) {
 	m := s.manifest
 	m.Time = max(m.GetTime(), reached)
 	s.Reached = time.Unix(0, m.GetTime()).In(s.at.Location())
-	written, served := versionsOf(m.GetKinds()), versionsOf(m.GetServed())
+	written := versionsOf(m.GetKinds())
+	served := versionsOf(m.GetServed())
 	for _, applied := range s.applied {
 		for _, k := range applied.GetKinds() {
 			// A program that was deployed after the base backup has written this version.
-			if kind, version := k.GetKind(), k.GetVersion(); version > written[kind] {
+			kind := k.GetKind()
+			if version := k.GetVersion(); version > written[kind] {
 				written[kind], served[kind] = version, max(served[kind], version)
 			}
 		}
 	}
-	m.Kinds, m.Served = kindVersions(written), kindVersions(served)
+	m.Kinds = kindVersions(written)
+	m.Served = kindVersions(served)
 }
 
 func versionsOf(kinds []*messages.KindVersion) map[string]uint64 {
@@ -126,7 +129,7 @@ func (s *State) Chunks(partition uint64, visit func(*messages.BackupChunk) error
 
 // selects reports whether Config.Only includes an actor.
 func (s *State) selects(kind, key string) bool {
-	return s.only.Kind == "" || kind == s.only.Kind && (s.only.Key == "" || key == s.only.Key)
+	return s.only.Kind == "" || (kind == s.only.Kind && (s.only.Key == "" || key == s.only.Key))
 }
 
 // Has reports whether the state has an actor, or a prepared turn that may create it.
@@ -156,7 +159,8 @@ func (s *State) Save(ctx context.Context, location, recipient string) error {
 	if err != nil {
 		return temporaryError(err)
 	}
-	m, sum := proto.CloneOf(s.manifest), sha256.New()
+	m := proto.CloneOf(s.manifest)
+	sum := sha256.New()
 	group, saving := errgroup.WithContext(ctx)
 	group.SetLimit(savedAtOnce)
 	for p := range m.GetFiles() {

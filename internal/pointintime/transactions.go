@@ -48,7 +48,7 @@ type openTransactions struct {
 // add returns the committed transaction that a turn belongs to, or nil.
 func (o *openTransactions) add(t Turn) *Transaction {
 	cause := t.GetCause().GetAtomic()
-	if o.visit == nil || t.GetRejection() != nil || cause == nil && !t.GetDecides() {
+	if o.visit == nil || t.GetRejection() != nil || (cause == nil && !t.GetDecides()) {
 		return nil
 	}
 	var parts []Part

@@ -52,7 +52,8 @@ func TestPreparedTurnEndsAfterDecision(t *testing.T) {
 // Without its sender's turn, a send could start the transaction a second time.
 func TestPreparedTurnFollowsItsSend(t *testing.T) {
 	c := newCluster(t, 3, 1)
-	order, debit := c.set(3, 3, "ordered"), c.set(1, 1, "debited")
+	order := c.set(3, 3, "ordered")
+	debit := c.set(1, 1, "debited")
 	c.send(3, 1, order, debit)
 	c.turns(3, 3, order)
 	newTransaction(debit, c.set(2, 2, "credited")).commit(c, 1, 2, 1, 2, 4)
@@ -62,7 +63,9 @@ func TestPreparedTurnFollowsItsSend(t *testing.T) {
 
 func TestPositionsWithoutTurns(t *testing.T) {
 	c := newCluster(t, 2, 2)
-	inBase, afterEmpty, afterSplit := c.set(3, 3, "first"), c.set(3, 3, "second"), c.set(3, 3, "third")
+	inBase := c.set(3, 3, "first")
+	afterEmpty := c.set(3, 3, "second")
+	afterSplit := c.set(3, 3, "third")
 	inBase.After = &messages.LogPosition{Partition: 2, Index: 1}
 	c.logs[1].values = append(c.logs[1].values, rows.EncodeLogEntry(2, 0, nil))
 	afterEmpty.After = &messages.LogPosition{Partition: 2, Index: 2}
@@ -84,7 +87,8 @@ func TestLostPosition(t *testing.T) {
 		c.recovered = recovered
 		c.segment(0.5, 1, 2)
 		c.emptyBackup(1)
-		stale, later := c.set(2, 2, "late send"), c.set(1, 1, "later")
+		stale := c.set(2, 2, "late send")
+		later := c.set(1, 1, "later")
 		stale.After = &messages.LogPosition{Partition: 1, Index: 2}
 		later.After = c.turns(2, 2, stale)
 		c.turns(1, 3, later)
@@ -96,7 +100,8 @@ func TestLostPosition(t *testing.T) {
 // The decision is in another partition, and at an actor of another kind.
 func TestPartOfATransaction(t *testing.T) {
 	c := newCluster(t, 2, 1)
-	id, last := c.actor(1), c.set(2, 2, "credited")
+	id := c.actor(1)
+	last := c.set(2, 2, "credited")
 	last.Kind = "till"
 	newTransaction(c.set(1, 1, "debited"), last).commit(c, 1, 2, 1, 2, 3)
 	c.segment(5, 1, 2)

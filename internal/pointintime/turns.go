@@ -42,7 +42,8 @@ func (a *Archive) History(
 		return err
 	}
 	defer base.Close()
-	logs, key := a.logsAfter(base.Manifest(), id, to), rows.RelativeKey(rows.ActorKey(0, id))
+	logs := a.logsAfter(base.Manifest(), id, to)
+	key := rows.RelativeKey(rows.ActorKey(0, id))
 	var row *messages.ActorRow
 	err = base.Chunks(logs.first, func(c *messages.BackupChunk) error {
 		for _, stored := range c.GetRows() {

@@ -86,7 +86,8 @@ func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []Er
 		}
 	}
 	for _, m := range members {
-		all, purged := m.Purges.GetPartitions(), int64(0)
+		all := m.Purges.GetPartitions()
+		purged := int64(0)
 		if i, found := slices.BinarySearchFunc(all, partition, func(p *messages.PartitionPurge, n uint64) int {
 			return cmp.Compare(p.GetPartition(), n)
 		}); found {

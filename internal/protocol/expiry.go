@@ -43,7 +43,7 @@ func RestartExpiry(timers []*messages.TimerChange, period time.Duration, now int
 	if i := slices.IndexFunc(timers, IsExpiry); i >= 0 {
 		timer = timers[i].GetTimer()
 	}
-	if period == 0 && timer == nil || ExpiryPeriod(timer) == period && timer.GetDue() >= now+int64(period) {
+	if (period == 0 && timer == nil) || (ExpiryPeriod(timer) == period && timer.GetDue() >= now+int64(period)) {
 		return nil
 	}
 	change := &messages.TimerChange{Name: ExpiryTimer, WasDue: timer.GetDue()}

@@ -11,7 +11,8 @@ func TestUsersThatNeverReleaseLeaveRoom(t *testing.T) {
 		4:   {3, 1, 0},
 		256: {192, 21, 14, 10, 3, 1, 1, 1, 1, 1, 1, 1},
 	} {
-		got, total := make([]int, len(want)), 0
+		got := make([]int, len(want))
+		total := 0
 		for user := range got {
 			for WithinFairShare(got[user], total, limit) {
 				got[user]++

@@ -122,7 +122,7 @@ func (w *jsonWriter) timestamp(t *timestamppb.Timestamp) bool {
 // packed writes an Any. It returns false unless the Any contains a plain message or a wrapper.
 func (w *jsonWriter) packed(a *anypb.Any) bool {
 	t, err := protoregistry.GlobalTypes.FindMessageByURL(a.GetTypeUrl())
-	if err != nil || !isWrapper(t.Descriptor()) && !isPlain(t.Descriptor()) {
+	if err != nil || (!isWrapper(t.Descriptor()) && !isPlain(t.Descriptor())) {
 		return false
 	}
 	m := t.New()

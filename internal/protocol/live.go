@@ -33,7 +33,8 @@ func IsLiveValue(r *messages.Reply) bool {
 // subscribers is answered when the handler begins to read the caller, even if this subscriber's reply is
 // the same.
 func LiveDigest(r *messages.Reply) []byte {
-	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
+	code := r.GetRejection().GetCode()
+	message := r.GetRejection().GetMessage()
 	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
 	head = append(binary.AppendUvarint(head, uint64(len(code))), code...)
 	head = append(binary.AppendUvarint(head, uint64(len(message))), message...)
@@ -85,10 +86,12 @@ func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
 
 // Advance takes a reply for which IsLiveValue holds, and reports whether the reply carries a new value.
 func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
-	digest, index := r.GetDigest(), r.GetIndex()
+	digest := r.GetDigest()
+	index := r.GetIndex()
 	c.Ignored = len(digest) == 0
 	if c.Ignored {
-		digest, index = LiveDigest(r), 0
+		digest = LiveDigest(r)
+		index = 0
 	}
 	changed = !r.GetUnchanged() && !bytes.Equal(LiveContent(digest), LiveContent(c.Digest))
 	c.Digest, c.Index = digest, index

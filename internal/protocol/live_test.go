@@ -26,7 +26,8 @@ func TestDigestsTellValuesApart(t *testing.T) {
 		}
 		seen[string(LiveDigest(r))] = r
 	}
-	if got, want := hex.EncodeToString(LiveDigest(value("ab"))), "9942db029420c8b237259bc54071ebff"; got != want {
+	want := "9942db029420c8b237259bc54071ebff"
+	if got := hex.EncodeToString(LiveDigest(value("ab"))); got != want {
 		t.Errorf("the digest is %s; released nodes compute %s", got, want)
 	}
 }
@@ -47,9 +48,11 @@ func TestCursorComparesRepliesOfEarlierReleases(t *testing.T) {
 }
 
 func TestReadingTheCallerChangesTheDigestButNotTheValue(t *testing.T) {
-	shared, private := value("a"), value("a")
+	shared := value("a")
+	private := value("a")
 	private.DependsOnCaller = true
-	shared.Digest, private.Digest = LiveDigest(shared), LiveDigest(private)
+	shared.Digest = LiveDigest(shared)
+	private.Digest = LiveDigest(private)
 	var c LiveCursor
 	if !c.Advance(shared) || c.Advance(private) {
 		t.Error("want one change")

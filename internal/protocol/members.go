@@ -36,7 +36,8 @@ func MasterZonesOf(members []*messages.Member) MasterZones {
 		key := strings.Join(m.GetMasterZones(), "\x00")
 		votes[key]++
 		if votes[key] > most {
-			best, most = m.GetMasterZones(), votes[key]
+			best = m.GetMasterZones()
+			most = votes[key]
 		}
 	}
 	return best

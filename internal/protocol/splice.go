@@ -36,7 +36,7 @@ func (b *SpliceBuffer) Parts() iter.Seq2[[]byte, bool] {
 	return func(yield func([]byte, bool) bool) {
 		from := 0
 		for _, s := range b.shared {
-			if s.at > from && !yield(b.Own[from:s.at], false) || !yield(s.data, true) {
+			if (s.at > from && !yield(b.Own[from:s.at], false)) || !yield(s.data, true) {
 				return
 			}
 			from = s.at

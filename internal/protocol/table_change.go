@@ -95,7 +95,8 @@ func sortedByNode[E nodeEntry](list []E) []E {
 
 // shallowCopy returns a table with the fields of another, including those that this program does not know.
 func shallowCopy(table *messages.Table) *messages.Table {
-	from, to := table.ProtoReflect(), (&messages.Table{}).ProtoReflect()
+	from := table.ProtoReflect()
+	to := (&messages.Table{}).ProtoReflect()
 	from.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		to.Set(field, value)
 		return true

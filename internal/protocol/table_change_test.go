@@ -32,7 +32,8 @@ func randomTable(rng *rand.Rand, epoch uint64) *messages.Table {
 func TestPatchReversesDiff(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		base, next := randomTable(rng, 7), randomTable(rng, 8)
+		base := randomTable(rng, 7)
+		next := randomTable(rng, 8)
 		next.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1}) // a field of a later release
 		before := proto.CloneOf(base)
 		if got := PatchTable(base, DiffTables(base, next)); !proto.Equal(got, next) {

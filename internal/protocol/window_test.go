@@ -17,7 +17,8 @@ func TestLowWaterIsTheLowestUnansweredNumber(t *testing.T) {
 	var all, open []*request
 	for range 3000 {
 		r := &request{}
-		all, open = append(all, r), append(open, r)
+		all = append(all, r)
+		open = append(open, r)
 		want := slices.Index(all, open[0]) + 1
 		if number, low := w.Add(r); number != uint64(len(all)) || low != uint64(want) || w.Span() != len(all)-want+1 {
 			t.Fatalf("request %d: got number %d, mark %d and span %d; want mark %d", len(all), number, low, w.Span(), want)
@@ -34,7 +35,8 @@ func TestLowWaterIsTheLowestUnansweredNumber(t *testing.T) {
 func TestSteadyLoadAllocatesNothing(t *testing.T) {
 	const inFlight, perRun = 10, 1000
 	var w Window[*request]
-	requests, next := make([]request, inFlight+2*perRun), 0
+	requests := make([]request, inFlight+2*perRun)
+	next := 0
 	allocations := testing.AllocsPerRun(1, func() {
 		for range perRun {
 			w.Add(&requests[next+inFlight])

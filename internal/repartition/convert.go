@@ -92,7 +92,8 @@ func (c *conversion) run() error {
 
 // read converts the rows of an old partition that belong to the current round.
 func (c *conversion) read(old uint64) error {
-	near, notes := overlapping(old, c.from, c.to), c.survey.sources[old]
+	near := overlapping(old, c.from, c.to)
+	notes := c.survey.sources[old]
 	c.old, c.events, c.near = old, 0, c.targets[near.first-c.first:near.last-c.first+1]
 	if c.round == 0 {
 		c.near[0].applied.Turns += notes.applied.GetTurns()

@@ -94,7 +94,8 @@ func (m *memory) convert(t *testing.T, count uint32) (*memory, *Report) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, m.reads = newMemory(count), 0
+		out = newMemory(count)
+		m.reads = 0
 		next, done := map[uint64]uint64{}, 0
 		for part := range uint64(plan.Parts()) {
 			err = cmp.Or(err, plan.Convert(part+1, func(c *messages.BackupChunk) error {
@@ -107,7 +108,8 @@ func (m *memory) convert(t *testing.T, count uint32) (*memory, *Report) {
 					out.applied[p] = c.GetApplied()
 					done++
 				}
-				out.rows[p], sums[i] = append(out.rows[p], c.GetRows()...), append(sums[i], c.GetChecksum())
+				out.rows[p] = append(out.rows[p], c.GetRows()...)
+				sums[i] = append(sums[i], c.GetChecksum())
 				return nil
 			}))
 		}

@@ -126,7 +126,8 @@ func (p *Plan) sourcesOf(partition uint64) []*source {
 // indexesOf returns the indexes that are ready in a new partition, and counts the others. An old
 // partition without actors of a kind needs no index.
 func (p *Plan) indexesOf(partition uint64) (ready map[indexID]*messages.IndexRow, unfinished uint64) {
-	sources, all := p.sourcesOf(partition), map[indexID]*messages.IndexRow{}
+	sources := p.sourcesOf(partition)
+	all := map[indexID]*messages.IndexRow{}
 	for _, s := range sources {
 		maps.Copy(all, s.indexes)
 	}

@@ -35,7 +35,8 @@ func TestOverlappingMatchesTheRing(t *testing.T) {
 
 func TestRowsFollowTheirActors(t *testing.T) {
 	eachCount(t, func(t *testing.T, from, to uint32) {
-		m, ids := newMemory(from), map[string]string{}
+		m := newMemory(from)
+		ids := map[string]string{}
 		for i := range 50 {
 			id := actor(i)
 			p := m.of(id)
@@ -85,11 +86,14 @@ func TestRowsFollowTheirActors(t *testing.T) {
 func TestSendsArriveOnceAndInOrder(t *testing.T) {
 	type route struct{ from, to uint64 }
 	eachCount(t, func(t *testing.T, from, to uint32) {
-		m, rng := newMemory(from), rand.New(rand.NewPCG(1, 2))
+		m := newMemory(from)
+		rng := rand.New(rand.NewPCG(1, 2))
 		want, newest, streams := map[string][]string{}, map[route]uint64{}, map[route]*messages.SessionRow{}
 		for i := range 400 {
-			a, b := actor(rng.IntN(8)), actor(rng.IntN(8))
-			r, pair := route{m.of(a), m.of(b)}, a.Key+">"+b.Key
+			a := actor(rng.IntN(8))
+			b := actor(rng.IntN(8))
+			r := route{m.of(a), m.of(b)}
+			pair := a.Key + ">" + b.Key
 			newest[r]++
 			s := &messages.Send{
 				Partition: r.to, Sequence: newest[r], FromKind: a.Kind, FromKey: a.Key, Kind: b.Kind, Key: b.Key, ReplyTo: fmt.Sprint(i),
@@ -157,10 +161,12 @@ func TestSessionsReachTheirActors(t *testing.T) {
 
 func TestRejectionNotesFollowBothActors(t *testing.T) {
 	eachCount(t, func(t *testing.T, from, to uint32) {
-		m, client := newMemory(from), string(protocol.RejectionNotes(7))
+		m := newMemory(from)
+		client := string(protocol.RejectionNotes(7))
 		notes := map[uint64]*messages.SessionRow{}
 		for i := range 50 { // actor i has rejected a transaction of actor i+50
-			p, earlier := m.of(actor(i)), m.of(actor(i+50))
+			p := m.of(actor(i))
+			earlier := m.of(actor(i + 50))
 			if notes[p] == nil {
 				notes[p] = &messages.SessionRow{}
 			}
@@ -198,7 +204,8 @@ func TestIndexesStayReady(t *testing.T) {
 		m.put(p, rows.Key(0, rows.IndexKey("user", x.ID)), &messages.IndexRow{Kind: "user", Fields: x.Fields, Ready: p > 1, BuiltTo: "u3"})
 	}
 	for i := range 40 {
-		id, state := actor(i), encoded(wrapperspb.String("a"))
+		id := actor(i)
+		state := encoded(wrapperspb.String("a"))
 		if p := m.of(id); p < 4 {
 			m.put(p, rows.ActorKey(0, id), &messages.ActorRow{State: state})
 			if p > 1 || id.Key <= "u3" {
@@ -223,10 +230,12 @@ func TestIndexesStayReady(t *testing.T) {
 // subscribed returns a backup with 200 events, and their texts that each subscription has not read.
 // reads says how many of a partition's events a subscription has read; below 0, it has a gap.
 func subscribed(count uint32, reads map[string]func(p uint64, events int) int) (*memory, map[string][]string) {
-	m, texts, unread := newMemory(count), map[uint64][]string{}, map[string][]string{}
+	m := newMemory(count)
+	texts, unread := map[uint64][]string{}, map[string][]string{}
 	for i := range 200 {
 		id := actor(i % 20)
-		p, text := m.of(id), fmt.Sprintf("%s %03d %d", id.Key, i, m.of(id))
+		p := m.of(id)
+		text := fmt.Sprintf("%s %03d %d", id.Key, i, m.of(id))
 		m.put(p, rows.EventKey(0, uint64(i+10), 0), &messages.EventRow{Kind: id.Kind, Key: id.Key, Payload: []byte(text)})
 		texts[p] = append(texts[p], text)
 	}
@@ -238,7 +247,8 @@ func subscribed(count uint32, reads map[string]func(p uint64, events int) int) (
 		sub := &messages.Subscription{Name: name, Kind: "user", Id: uint64(len(catalog.GetSubscriptions()) + 1)}
 		catalog.Subscriptions = append(catalog.Subscriptions, sub)
 		for p := uint64(1); p <= uint64(count); p++ {
-			n, c := read(p, len(texts[p])), &messages.SubscriptionCursor{Subscription: sub}
+			n := read(p, len(texts[p]))
+			c := &messages.SubscriptionCursor{Subscription: sub}
 			if n >= 0 {
 				c.After = &messages.EventPosition{Index: countedIndex, Number: uint32(n)}
 			} else {
@@ -262,7 +272,8 @@ func unreadOf(t *testing.T, m *memory) (unread map[string][]string, gaps int) {
 		if text <= last[e.GetKey()] || text != fmt.Sprintf("%s %03d %d", e.GetKey(), e.GetOriginIndex()-10, e.GetOriginPartition()) {
 			t.Errorf("the event %v follows %q", e, last[e.GetKey()])
 		}
-		texts[p], last[e.GetKey()] = append(texts[p], text), text
+		texts[p] = append(texts[p], text)
+		last[e.GetKey()] = text
 	})
 	unread = map[string][]string{}
 	m.each("actor", func(p uint64, _ *messages.Row, row *rows.Parsed) {

@@ -66,7 +66,9 @@ func (r *Rewind) Converter() func(*messages.BackupChunk) (*messages.BackupChunk,
 		}
 		out := t.nextChunk()
 		if c.GetLast() {
-			out.Last, out.Applied, out.TotalRows, out.TotalChecksum = true, proto.CloneOf(c.GetApplied()), t.rows, t.checksum
+			out.Last = true
+			out.Applied = proto.CloneOf(c.GetApplied())
+			out.TotalRows, out.TotalChecksum = t.rows, t.checksum
 			out.Applied.Time = min(out.GetApplied().GetTime(), r.to)
 		}
 		return out, nil

@@ -22,7 +22,8 @@ func TestRewind(t *testing.T) {
 		"nightly":     {&messages.Timer{Due: was + day/2, Cron: "0 0 * * *", Zone: "UTC"}, date + day/2},
 		"monthly":     {&messages.Timer{Due: date + 21*day + day/2, Cron: "0 0 1 * *", Zone: "UTC"}, date + 21*day + day/2},
 	}
-	in, id := newMemory(1), actor(1)
+	in := newMemory(1)
+	id := actor(1)
 	in.date, in.applied[1].Time = date, was
 	for name, test := range timers {
 		in.put(1, rows.TimerKey(0, id, name), &messages.TimerChange{Name: name, Timer: test.timer})
@@ -32,11 +33,13 @@ func TestRewind(t *testing.T) {
 	in.applied[1].LastWork = 1
 	survey := NewSurvey(in)
 	verify(t, survey)
-	rewind, out := survey.Rewind(), newMemory(1)
+	rewind := survey.Rewind()
+	out := newMemory(1)
 	convert := rewind.Converter()
 	err := in.Chunks(1, func(c *messages.BackupChunk) error {
 		c, err := convert(c)
-		out.rows[1], out.applied[1] = append(out.rows[1], c.GetRows()...), c.GetApplied()
+		out.rows[1] = append(out.rows[1], c.GetRows()...)
+		out.applied[1] = c.GetApplied()
 		return err
 	})
 	if err != nil {

@@ -119,7 +119,8 @@ func (c *conversion) event(_ *messages.Row, p *rows.Parsed) error {
 	e, _ := p.Value.(*messages.EventRow)
 	if len(t.cursors) > 0 { // the event's ID depends on its origin
 		if e.GetOriginIndex() == 0 {
-			e.OriginIndex, e.OriginNumber = p.At.GetIndex(), p.At.GetNumber()
+			e.OriginIndex = p.At.GetIndex()
+			e.OriginNumber = p.At.GetNumber()
 		}
 		if e.GetOriginPartition() == 0 {
 			e.OriginPartition = c.old
@@ -170,7 +171,8 @@ func (c *conversion) queueTarget(sub *messages.Subscription, key string) (*targe
 func (c *conversion) moveCursors(notes *source) error {
 	c.queues = map[queueID]movedQueue{}
 	for i, sub := range c.survey.subscriptions() {
-		old, heir := notes.cursors[sub.GetId()], c.near[0].cursors[i].state
+		old := notes.cursors[sub.GetId()]
+		heir := c.near[0].cursors[i].state
 		heir.Delivered += old.GetDelivered()
 		heir.Gaps += old.GetGaps()
 		heir.LastGap = max(heir.GetLastGap(), old.GetLastGap())
@@ -202,7 +204,8 @@ func (c *conversion) cursorEntry(row *messages.Row, p *rows.Parsed) error {
 		return nil // the subscription was being deleted
 	}
 	head := rows.RelativeKey(rows.BucketKey(0, actors.ActorID{Kind: p.Kind, Key: p.Key}, p.Name, nil))
-	entry, size := row.GetKey()[len(head):], uint64(len(row.GetValue()))
+	entry := row.GetKey()[len(head):]
+	size := uint64(len(row.GetValue()))
 	var t *target
 	switch {
 	case p.Name == queuedBucket && len(entry) == 16: // the queue's number, then the event's
@@ -210,7 +213,8 @@ func (c *conversion) cursorEntry(row *messages.Row, p *rows.Parsed) error {
 		if !ok {
 			return nil // a second gap event
 		}
-		t, entry = moved.target, append([]byte(actors.OrderedKey(moved.number)), entry[8:]...)
+		t = moved.target
+		entry = append([]byte(actors.OrderedKey(moved.number)), entry[8:]...)
 		t.cursors[i].state.QueuedBytes += size
 	case p.Name == skippedBucket:
 		skipped := &messages.UndeliveredEvent{}

@@ -104,7 +104,8 @@ func (t *target) flush() error {
 
 func (t *target) nextChunk() *messages.BackupChunk {
 	c := &messages.BackupChunk{Partition: t.partition, Number: t.chunks, Rows: t.buffer, Checksum: rows.Checksum(t.buffer)}
-	t.chunks, t.rows, t.checksum = t.chunks+1, t.rows+uint64(len(t.buffer)), rows.RunningChecksum(t.checksum, c.GetChecksum())
+	t.chunks, t.rows = t.chunks+1, t.rows+uint64(len(t.buffer))
+	t.checksum = rows.RunningChecksum(t.checksum, c.GetChecksum())
 	t.buffer, t.bytes = nil, 0
 	return c
 }

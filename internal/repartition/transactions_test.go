@@ -26,7 +26,9 @@ func (m *memory) prepare(id actors.ActorID, number uint64, turn *messages.Turn) 
 
 // sendTo adds an undelivered send from the actor 0, and returns the start of the turn that it causes.
 func (m *memory) sendTo(id actors.ActorID) *messages.Turn {
-	from, to, applied := m.of(actor(0)), m.of(id), m.applied[m.of(actor(0))]
+	from := m.of(actor(0))
+	to := m.of(id)
+	applied := m.applied[m.of(actor(0))]
 	if !slices.ContainsFunc(applied.GetLastSends(), func(d *messages.Delivered) bool { return d.GetPartition() == to }) {
 		applied.LastSends = append(applied.LastSends, &messages.Delivered{Partition: to})
 	}
@@ -46,7 +48,8 @@ func (m *memory) sendTo(id actors.ActorID) *messages.Turn {
 // A send has started the committed transaction of u1 and u2, and a call that of u3. That of u4 is still open.
 func TestTransactionsEnd(t *testing.T) {
 	eachCount(t, func(t *testing.T, from, to uint32) {
-		m, call := newMemory(from), &messages.RequestID{Client: []byte("a client's bytes"), Sequence: 7}
+		m := newMemory(from)
+		call := &messages.RequestID{Client: []byte("a client's bytes"), Sequence: 7}
 		atomic := &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{FromKey: "u1", ReplyTo: "Booked"}}}
 		m.prepare(actor(1), 1, m.sendTo(actor(1)))
 		m.prepare(actor(2), 2, &messages.Turn{Cause: atomic, Request: &messages.RequestID{Client: atomicSession, Sequence: 1}})
@@ -90,7 +93,8 @@ func TestTransactionsEnd(t *testing.T) {
 // The prepared turn cancels a periodic timer, and starts another.
 func TestRewindOfAPreparedTurn(t *testing.T) {
 	const minute = int64(time.Minute)
-	m, id := newMemory(1), actor(1)
+	m := newMemory(1)
+	id := actor(1)
 	m.date, m.applied[1].Time = 1000*minute, 2000*minute
 	running := &messages.Timer{Due: 2001 * minute, Every: 5 * minute}
 	m.put(1, rows.TimerKey(0, id, "old"), &messages.TimerChange{Name: "old", Timer: running})
@@ -98,7 +102,8 @@ func TestRewindOfAPreparedTurn(t *testing.T) {
 	m.prepare(id, 1, &messages.Turn{Timers: []*messages.TimerChange{
 		{Name: "new", Timer: running}, {Name: "old", WasDue: running.GetDue()},
 	}})
-	survey, out := NewSurvey(m), newMemory(1)
+	survey := NewSurvey(m)
+	out := newMemory(1)
 	verify(t, survey)
 	if timers, _, _ := survey.Work(); timers != 2 {
 		t.Errorf("the survey counts %d timers, want the stored one and the new one", timers)
@@ -112,7 +117,8 @@ func TestRewindOfAPreparedTurn(t *testing.T) {
 	var got []int64
 	out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
 		p := row.Value.(*messages.PreparedTurn)
-		started, canceled := p.GetTurn().GetTimers()[0], p.GetTurn().GetTimers()[1]
+		started := p.GetTurn().GetTimers()[0]
+		canceled := p.GetTurn().GetTimers()[1]
 		got = append(got, p.GetBegan(), started.GetWasDue(), started.GetTimer().GetDue(), canceled.GetWasDue())
 	})
 	if want := []int64{m.date, 0, m.date + minute, m.date + minute}; err != nil || !slices.Equal(got, want) {

@@ -63,7 +63,7 @@ func (b *buckets) Scan(bucket string, from, to []byte, reverse bool, visit func(
 		}
 		skipped, _ := slices.BinarySearchFunc(recent.entries, start, compareEntries)
 		for _, e := range recent.entries[skipped:] {
-			if e.GetPart() != start.GetPart() || len(to) > 0 && bytes.Compare(e.GetKey(), to) >= 0 || !visit(e.GetKey(), e.GetValue()) {
+			if e.GetPart() != start.GetPart() || (len(to) > 0 && bytes.Compare(e.GetKey(), to) >= 0) || !visit(e.GetKey(), e.GetValue()) {
 				return nil
 			}
 		}

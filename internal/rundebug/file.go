@@ -139,7 +139,9 @@ func (f *File) takeState(first *runpb.JournalPage) error {
 		return errors.New("the file is damaged: it does not begin with the state of a run")
 	}
 	f.Actor = actors.ActorID{Kind: first.GetKind(), Key: state.GetInfo().GetId()}
-	f.State, f.Info, f.Time = first.GetState(), state.GetInfo(), first.GetTime().AsTime()
+	f.State = first.GetState()
+	f.Info = state.GetInfo()
+	f.Time = first.GetTime().AsTime()
 	return nil
 }
 

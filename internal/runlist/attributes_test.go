@@ -37,7 +37,9 @@ func TestAttributesSelectRuns(t *testing.T) {
 		return q
 	}
 	limited := query(3, 7)
-	limited.Statuses, limited.Since, limited.Before = []string{"failed"}, time.Unix(7, 0), time.Unix(35, 0)
+	limited.Statuses = []string{"failed"}
+	limited.Since = time.Unix(7, 0)
+	limited.Before = time.Unix(35, 0)
 	if got, _ := w.list(limited, 0); !slices.Equal(got, []string{"63", "21"}) {
 		t.Errorf("with a status and times: got %v", got)
 	}
@@ -60,7 +62,8 @@ func TestAttributesSelectRuns(t *testing.T) {
 	if _, err := put.Call(t.Context(), w, "old", run); err != nil {
 		t.Fatal(err)
 	}
-	q, lookups := query(1, 5), 0
+	q := query(1, 5)
+	lookups := 0
 	for e, err := range q.Entries(t.Context(), func(ctx context.Context, ask actors.ListQuery) (*actors.ListPage, error) {
 		lookups++
 		return w.ListActors(ctx, ask)

@@ -72,7 +72,7 @@ func Statuses(filter []string) ([]string, error) {
 	}
 	var selected []string
 	for i, s := range statuses {
-		if len(filter) == 0 || slices.Contains(filter, s) || i < openStatuses && slices.Contains(filter, open) {
+		if len(filter) == 0 || slices.Contains(filter, s) || (i < openStatuses && slices.Contains(filter, open)) {
 			selected = append(selected, s)
 		}
 	}
@@ -250,7 +250,7 @@ func (r *runRange) skip(ctx context.Context, lookup Lookup, past Entry) error {
 		for len(r.entries) > 0 && r.entries[0].compare(past) <= 0 {
 			r.entries = r.entries[1:]
 		}
-		if len(r.entries) > 0 || r.read && r.next.After == "" {
+		if len(r.entries) > 0 || (r.read && r.next.After == "") {
 			return nil
 		}
 		page, err := lookup(ctx, r.next)

@@ -29,7 +29,9 @@ func newRuns(t *testing.T) runs {
 	return runs{t: t, World: actorstest.New(t, actors.Define("job", actors.Index("info.status", "reverse_start"),
 		actors.Index("attribute_pairs", "info.status", "reverse_start"),
 		actors.On(put, func(tx *actors.Tx[*runpb.Run], run *runpb.Run) (*runpb.Info, error) {
-			tx.State.Info, tx.State.ReverseStart, tx.State.AttributePairs = run.GetInfo(), run.GetReverseStart(), run.GetAttributePairs()
+			tx.State.Info = run.GetInfo()
+			tx.State.ReverseStart = run.GetReverseStart()
+			tx.State.AttributePairs = run.GetAttributePairs()
 			return run.GetInfo(), nil
 		})))}
 }
@@ -50,7 +52,8 @@ func (w runs) list(q runlist.Query, limit int) (ids []string, cursor string) {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		ids, cursor = append(ids, e.ID), e.Cursor()
+		ids = append(ids, e.ID)
+		cursor = e.Cursor()
 		if len(ids) == limit {
 			break
 		}

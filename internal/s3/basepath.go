@@ -29,7 +29,8 @@ func (b *basePath) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	moved := request.Clone(request.Context())
-	moved.URL.Path, moved.URL.RawPath = b.endpoint.Path+request.URL.Path, b.endpoint.EscapedPath()+request.URL.EscapedPath()
+	moved.URL.RawPath = b.endpoint.EscapedPath() + request.URL.EscapedPath()
+	moved.URL.Path = b.endpoint.Path + request.URL.Path
 	if region := signedRegion.FindStringSubmatch(request.Header.Get("Authorization")); region != nil {
 		moved = signer.SignV4(*moved, keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken, region[1])
 	}

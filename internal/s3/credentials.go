@@ -30,7 +30,8 @@ const setCredentials = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_
 // its place: that would hide the mistake, and act as someone else.
 func chooseSource(p profile) (source, error) {
 	profile := p.values
-	id, secret := variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")
+	id := variable("AWS_ACCESS_KEY_ID")
+	secret := variable("AWS_SECRET_ACCESS_KEY")
 	switch {
 	case id != "" && secret != "":
 		return fromVariables, nil

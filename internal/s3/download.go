@@ -67,7 +67,7 @@ func (d *download) request() error {
 		return err
 	}
 	// Some stores ignore If-Match.
-	if info.Size >= 0 && info.Size != d.end-d.at || d.object.etag != "" && info.ETag != d.object.etag {
+	if (info.Size >= 0 && info.Size != d.end-d.at) || (d.object.etag != "" && info.ETag != d.object.etag) {
 		body.Close()
 		return minio.ErrorResponse{StatusCode: http.StatusPreconditionFailed, Code: minio.PreconditionFailed}
 	}

@@ -61,14 +61,16 @@ func (b *Bucket) explain(what string, err error) *Error {
 	}
 	switch {
 	case noCredentials:
-		e.Cause, e.transient = Denied, b.answered.Load()
+		e.Cause = Denied
+		e.transient = b.answered.Load()
 		e.text = fmt.Sprintf("no credentials from %s: %v", s.source, err)
 		if s.source == fromInstance {
 			e.text += "; " + setCredentials
 		}
 	case responded && response.StatusCode == http.StatusNotFound && response.Code != minio.NoSuchBucket && !b.answered.Load() &&
 		strings.HasPrefix(what, "list "):
-		e.Cause, e.text = Misconfigured, fmt.Sprintf("%s is not the address of an S3-compatible store; check AWS_ENDPOINT_URL", s.endpoint)
+		e.Cause = Misconfigured
+		e.text = fmt.Sprintf("%s is not the address of an S3-compatible store; check AWS_ENDPOINT_URL", s.endpoint)
 	case responded:
 		e.Cause, e.text = b.explainResponse(response)
 		e.transient = e.Cause == Unreachable
@@ -80,7 +82,8 @@ func (b *Bucket) explain(what string, err error) *Error {
 		e.text = fmt.Sprintf("the certificate of the store at %s is not trusted: %v; check the endpoint, or set AWS_CA_BUNDLE",
 			s.endpoint, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		e.Cause, e.text = Misconfigured, fmt.Sprintf("the store at %s does not use TLS; write http:// in AWS_ENDPOINT_URL", s.endpoint)
+		e.Cause = Misconfigured
+		e.text = fmt.Sprintf("the store at %s does not use TLS; write http:// in AWS_ENDPOINT_URL", s.endpoint)
 	default:
 		e.Cause, e.transient = Unreachable, true
 		e.text = fmt.Sprintf("the store at %s is unreachable: %v", s.endpoint, err)

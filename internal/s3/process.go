@@ -73,17 +73,20 @@ func splitCommand(command string, escapes bool) (words []string, err error) {
 	var begun bool
 	for i := 0; i < len(command); i++ {
 		switch c := command[i]; {
-		case c == '\\' && escapes && i+1 < len(command) && (quote == 0 || quote == '"' && strings.IndexByte(`"\`, command[i+1]) >= 0):
+		case c == '\\' && escapes && i+1 < len(command) && (quote == 0 || (quote == '"' && strings.IndexByte(`"\`, command[i+1]) >= 0)):
 			i++
-			word, begun = append(word, command[i]), true
+			word = append(word, command[i])
+			begun = true
 		case quote != 0 && c == quote:
 			quote = 0
-		case quote == 0 && (c == '"' || c == '\'' && escapes):
+		case quote == 0 && (c == '"' || (c == '\'' && escapes)):
 			quote, begun = c, true
-		case quote != 0 || c != ' ' && c != '\t':
-			word, begun = append(word, c), true
+		case quote != 0 || (c != ' ' && c != '\t'):
+			word = append(word, c)
+			begun = true
 		case begun:
-			words, word, begun = append(words, string(word)), nil, false
+			words = append(words, string(word))
+			word, begun = nil, false
 		}
 	}
 	if begun {

@@ -204,7 +204,7 @@ func TestOrderOfCredentials(t *testing.T) {
 	} {
 		s3test.Setenv(t, []string{step.change})
 		got, err := chooseSource(readProfile())
-		if got != step.want || (err == nil) != (step.problem == "") || err != nil && !strings.Contains(err.Error(), step.problem) {
+		if got != step.want || (err == nil) != (step.problem == "") || (err != nil && !strings.Contains(err.Error(), step.problem)) {
 			t.Errorf("after %s: %q, %v", step.change, got, err)
 		}
 	}

@@ -87,7 +87,7 @@ func (s *settings) readEndpoint() (err error) {
 		address = "https://s3.amazonaws.com" // the client replaces it by that of the bucket's region
 	}
 	s.endpoint, err = url.Parse(strings.TrimRight(address, "/"))
-	if u := s.endpoint; err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
+	if u := s.endpoint; err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil || u.RawQuery != "" {
 		// The value may have a password.
 		return fmt.Errorf("invalid %s: write https://HOST or http://HOST:PORT, without a bucket or a user", origin)
 	}

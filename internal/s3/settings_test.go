@@ -45,8 +45,8 @@ func TestProfileNamesItsEndpointOrIsRefused(t *testing.T) {
 	} {
 		useProfile(t, keys+config)
 		s, err := readSettings()
-		if err == nil && s.endpoint.String() != want ||
-			err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")) {
+		if (err == nil && s.endpoint.String() != want) ||
+			(err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2"))) {
 			t.Errorf("%q: got %+v, %v; want %s", config, s, err, want)
 		}
 	}
@@ -60,8 +60,11 @@ func TestCredentialProcess(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the process is a shell script")
 	}
-	s, dir := s3test.New(t), t.TempDir()
-	plain, spaced, runs := filepath.Join(dir, "keys"), filepath.Join(dir, "my keys"), filepath.Join(dir, "runs")
+	s := s3test.New(t)
+	dir := t.TempDir()
+	plain := filepath.Join(dir, "keys")
+	spaced := filepath.Join(dir, "my keys")
+	runs := filepath.Join(dir, "runs")
 	for _, path := range []string{plain, spaced} {
 		script := "#!/bin/sh\necho >>" + runs + "\n[ \"$1\" = fail ] && echo 'log in first' >&2 && exit 1\n" +
 			`echo '{"Version":1,"AccessKeyId":"id'"$1"'","SecretAccessKey":"secret"}'`

@@ -44,7 +44,8 @@ func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {
 // checksums returns the sums with which the store checks a body. Buckets with object lock require
 // the MD5.
 func checksums(content []byte) (md5Base64, sha256Hex string) {
-	m, s := md5.Sum(content), sha256.Sum256(content)
+	m := md5.Sum(content)
+	s := sha256.Sum256(content)
 	return base64.StdEncoding.EncodeToString(m[:]), hex.EncodeToString(s[:])
 }
 
@@ -86,7 +87,8 @@ func (u *Upload) Write(p []byte) (int, error) {
 }
 
 func (u *Upload) sendPart() error {
-	b, what := u.bucket, "write "+u.bucket.url(u.key)
+	b := u.bucket
+	what := "write " + u.bucket.url(u.key)
 	if len(u.parts) == partsMax {
 		return &Error{text: fmt.Sprintf("cannot %s: it has more than %d GiB; set %s to a size at which %d parts hold it",
 			what, (u.size-int64(len(u.buffer)))>>30, partVariable, partsMax)}
@@ -106,7 +108,8 @@ func (u *Upload) sendPart() error {
 		if err != nil {
 			return err
 		}
-		u.parts, u.buffer = append(u.parts, minio.CompletePart{PartNumber: number, ETag: part.ETag}), u.buffer[:0]
+		u.parts = append(u.parts, minio.CompletePart{PartNumber: number, ETag: part.ETag})
+		u.buffer = u.buffer[:0]
 		return nil
 	})
 }

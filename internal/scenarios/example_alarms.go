@@ -63,7 +63,8 @@ func (a *alarms) step(c scenario.Client) error {
 	name := fmt.Sprint("a", len(clock.set))
 	clock.set[name] = mayHaveRun
 	if len(clock.set) == alarmsPerClock {
-		a.current[i], a.full = a.newClock(), append(a.full, clock)
+		a.full = append(a.full, clock)
+		a.current[i] = a.newClock()
 	}
 	clock.calls++
 	err := a.call(c, clock.key, "Set", nil, `{"name":%q,"in_ms":%d}`, name, rng.IntN(ringsInMs))

@@ -46,7 +46,8 @@ func (b *bank) transfer(c scenario.Client) error { return b.move(c, "Transfer") 
 // move calls Transfer or Pay with random accounts, or reads a balance.
 func (b *bank) move(c scenario.Client, method string) error {
 	rng := c.Rand()
-	from, to := b.accounts[rng.IntN(len(b.accounts))], b.accounts[rng.IntN(len(b.accounts))]
+	from := b.accounts[rng.IntN(len(b.accounts))]
+	to := b.accounts[rng.IntN(len(b.accounts))]
 	if rng.IntN(4) == 0 {
 		_, err := b.balance(c, from)
 		return err

@@ -54,7 +54,8 @@ func (l *lookups) update(c scenario.Client) error {
 		l.countries[c.Index()] = own
 	}
 	rng := c.Rand()
-	i, age := rng.IntN(len(own.users)), rng.IntN(ages)
+	i := rng.IntN(len(own.users))
+	age := rng.IntN(ages)
 	if own.users[i] == "" {
 		own.users[i] = fmt.Sprintf("%s-%d-%d", own.name, i, len(own.uncertain))
 	}

@@ -41,7 +41,8 @@ func newLocks(e *example, env scenario.Env) scenario.Run {
 
 func (l *locks) compete(c scenario.Client) error {
 	rng := c.Rand()
-	key, owner := l.keys[rng.IntN(len(l.keys))], fmt.Sprint("caller-", c.Index())
+	key := l.keys[rng.IntN(len(l.keys))]
+	owner := fmt.Sprint("caller-", c.Index())
 	before := l.highest[key]
 	var got lockReply
 	if err := l.call(c, key, "Acquire", &got, `{"owner":%q,"ttl_ms":%d}`, owner, 1+rng.IntN(1500)); err != nil {

@@ -37,7 +37,8 @@ func newRelays(e *example, env scenario.Env) scenario.Run {
 
 func (r *relays) pass(c scenario.Client) error {
 	rng := c.Rand()
-	from, to := r.keys[rng.IntN(len(r.keys))], r.keys[rng.IntN(len(r.keys))]
+	from := r.keys[rng.IntN(len(r.keys))]
+	to := r.keys[rng.IntN(len(r.keys))]
 	if rng.IntN(8) == 0 {
 		_, err := r.tallies(c, from)
 		return err

@@ -125,7 +125,7 @@ func (s *schedule) allows(runs []scheduleRun) bool {
 	for i, run := range runs {
 		// behind counts the later times that were also due.
 		behind := run.Late / schedulePeriod
-		if run.Late < 0 || s.missed == "skip" && behind > 0 || s.missedMax > 0 && behind >= s.missedMax {
+		if run.Late < 0 || (s.missed == "skip" && behind > 0) || (s.missedMax > 0 && behind >= s.missedMax) {
 			return false
 		}
 		if i == 0 {

@@ -60,7 +60,8 @@ type example struct {
 
 // Example returns the scenario of a behavior for which [ExampleName] has a name. It uses size actors at a time.
 func Example(b *actors.Behavior, size int) (scenario.Scenario, error) {
-	e, spec := &example{Contract{b}, size}, exampleSpecs[ExampleID(b)]
+	e := &example{Contract{b}, size}
+	spec := exampleSpecs[ExampleID(b)]
 	start := func(env scenario.Env) scenario.Run { return spec.start(e, env) }
 	return scenario.Scenario{Name: spec.name, Kinds: []string{b.Kind()}, New: start}, e.Accepts(spec.requests)
 }

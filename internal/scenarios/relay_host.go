@@ -93,7 +93,8 @@ func (h *RelayHost) serve(conn net.Conn) {
 	if _, err := io.ReadFull(conn, secret); err != nil || subtle.ConstantTimeCompare(secret, []byte(h.secret)) != 1 {
 		return
 	}
-	in, first, work := gob.NewDecoder(conn), relayStart{}, &messages.Work{}
+	in := gob.NewDecoder(conn)
+	first, work := relayStart{}, &messages.Work{}
 	if in.Decode(&first) != nil || proto.Unmarshal(first.Work, work) != nil {
 		return
 	}

@@ -58,7 +58,8 @@ func forward(ctx context.Context, address, secret string) (*fromHost, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	out, in := gob.NewEncoder(conn), gob.NewDecoder(conn)
+	out := gob.NewEncoder(conn)
+	in := gob.NewDecoder(conn)
 	deadline, _ := ctx.Deadline()
 	if _, err := io.WriteString(conn, secret); err != nil {
 		return nil, err

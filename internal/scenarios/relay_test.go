@@ -74,9 +74,11 @@ func run(ctx context.Context, task *actors.WorkMethod) (string, error) {
 
 func TestFakeSeesItsAttempt(t *testing.T) {
 	got, err := run(t.Context(), relayed(t, func(ctx context.Context, m *text) (*text, error) {
-		before, after, info := &text{}, &text{}, actors.RunningTask(ctx)
+		before, after := &text{}, &text{}
+		info := actors.RunningTask(ctx)
 		_, _ = actors.LastReport(ctx, before)
-		accepted, rejected := actors.Report(ctx, wrapperspb.String("most")), actors.Report(ctx, wrapperspb.String("bad"))
+		accepted := actors.Report(ctx, wrapperspb.String("most"))
+		rejected := actors.Report(ctx, wrapperspb.String("bad"))
 		_, _ = actors.LastReport(ctx, after)
 		if info.Attempt != 3 {
 			t.Errorf("attempt %d, want 3", info.Attempt)

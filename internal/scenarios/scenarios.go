@@ -75,7 +75,8 @@ func start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) 
 	if run.Horizon < 0 {
 		return run, fmt.Errorf("the horizon %v is negative", run.Horizon)
 	}
-	run.Horizon, run.Workloads = cmp.Or(run.Horizon, scenario.DefaultHorizon), slices.Clone(run.Workloads)
+	run.Horizon = cmp.Or(run.Horizon, scenario.DefaultHorizon)
+	run.Workloads = slices.Clone(run.Workloads)
 	var workloads, invariants []string
 	for i, w := range run.Workloads {
 		if err := validPart("workload", w.Name, workloads, w.Step != nil); err != nil {
@@ -84,7 +85,8 @@ func start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) 
 		if w.Clients < 0 {
 			return run, fmt.Errorf("workload %q has %d clients", w.Name, w.Clients)
 		}
-		run.Workloads[i].Clients, workloads = max(w.Clients, 1), append(workloads, w.Name)
+		run.Workloads[i].Clients = max(w.Clients, 1)
+		workloads = append(workloads, w.Name)
 	}
 	for _, inv := range run.Invariants {
 		if err := validPart("invariant", inv.Name, invariants, inv.Check != nil); err != nil {
@@ -166,7 +168,7 @@ func Select(list []scenario.Scenario, names, kinds []string, behaviors []*actors
 		switch named := slices.Contains(names, s.Name); {
 		case named && len(omitted) > 0:
 			return nil, fmt.Errorf("scenario %s needs kinds that --kind omits: %s", s.Name, strings.Join(omitted, ", "))
-		case named || len(names) == 0 && len(omitted) == 0:
+		case named || (len(names) == 0 && len(omitted) == 0):
 			selected = append(selected, s)
 		}
 	}

@@ -79,7 +79,8 @@ func TestStartSetsDefaults(t *testing.T) {
 
 // The scenario of an example needs no registration, but runs only if it is named.
 func TestSelectExample(t *testing.T) {
-	kinds, own := []*actors.Behavior{bank.Behavior()}, []scenario.Scenario{of("bank", scenario.Run{})}
+	kinds := []*actors.Behavior{bank.Behavior()}
+	own := []scenario.Scenario{of("bank", scenario.Run{})}
 	for _, test := range []struct {
 		own         []scenario.Scenario
 		names, want string

@@ -11,7 +11,8 @@ func TestRequestsStartInOrderAsPlacesBecomeFree(t *testing.T) {
 			number int
 			done   func()
 		}
-		g, started := NewGate(2), make(chan request, 10)
+		g := NewGate(2)
+		started := make(chan request, 10)
 		for i := range 10 {
 			g.Enter(func(done func()) { started <- request{i, done} })
 		}

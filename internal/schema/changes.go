@@ -56,7 +56,8 @@ func CompareFields(old, now protoreflect.MessageDescriptor) (changes []FieldChan
 	members := map[protoreflect.Name]protoreflect.FieldDescriptor{}
 	for i := range now.Fields().Len() {
 		f := now.Fields().Get(i)
-		was, named := old.Fields().ByNumber(f.Number()), old.Fields().ByName(f.Name())
+		was := old.Fields().ByNumber(f.Number())
+		named := old.Fields().ByName(f.Name())
 		add := func(t ChangeType) { changes = append(changes, FieldChange{Type: t, Old: was, New: f}) }
 		switch {
 		case named != nil && named != was:
@@ -135,7 +136,8 @@ var wider = map[protoreflect.Kind][]protoreflect.Kind{
 
 func readable(old, now protoreflect.FieldDescriptor) bool {
 	// Well-known types with the same fields, such as Timestamp and Duration, differ in meaning.
-	from, to := old.Message(), now.Message()
+	from := old.Message()
+	to := now.Message()
 	if from != nil && to != nil && from.FullName() != to.FullName() && (wellKnown(from) || wellKnown(to)) {
 		return false
 	}

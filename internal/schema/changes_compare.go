@@ -32,7 +32,8 @@ type comparison struct {
 // A type may move to another file, or stay in its file while the proto package changes.
 func CompareCode(before, after map[string]*Code) Changes {
 	c := &comparison{before: byName(before), after: byName(after), compared: map[[2]protoreflect.Descriptor]bool{}}
-	oldKinds, newKinds := kindsOf(before), kindsOf(after)
+	oldKinds := kindsOf(before)
+	newKinds := kindsOf(after)
 	added := slices.DeleteFunc(slices.Clone(newKinds), func(kind string) bool { return slices.Contains(oldKinds, kind) })
 	for _, file := range slices.Sorted(maps.Keys(before)) {
 		found := len(c.Renumbered) + len(c.Breaking)
@@ -185,7 +186,8 @@ func (c *comparison) types(from, to protoreflect.Descriptor) (known bool) {
 	case from.FullName() == to.FullName():
 		return true
 	default:
-		from, to = c.before[from.FullName()], c.after[to.FullName()]
+		from = c.before[from.FullName()]
+		to = c.after[to.FullName()]
 		if from == nil || to == nil {
 			return false
 		}

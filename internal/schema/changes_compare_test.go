@@ -101,7 +101,7 @@ func TestCompareCode(t *testing.T) {
 		if got == "" && len(c.Notes) > 0 {
 			got = "note: " + c.Notes[0]
 		}
-		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
+		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
 			t.Errorf("from %s\nto %s\ngot %q, want %q", test.before, test.after, got, test.want)
 		}
 	}

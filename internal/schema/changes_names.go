@@ -33,7 +33,8 @@ func (c *comparison) lostNames() {
 
 // methods notes the methods that waiting timers and sends could no longer call as before.
 func (c *comparison) methods(before, after map[string]*Code) {
-	oldServices, newServices := servicesOf(before), servicesOf(after)
+	oldServices := servicesOf(before)
+	newServices := servicesOf(after)
 	for _, name := range slices.Sorted(maps.Keys(oldServices)) {
 		old, now := oldServices[name], newServices[name]
 		for i := 0; now != nil && i < old.Methods().Len(); i++ {

@@ -56,7 +56,8 @@ func (cs Differences) Under(prefix string) Differences {
 // the most changes, and adds a line that counts the omitted changes.
 func (cs Differences) Lines(most int) (lines []string) {
 	// A change's rank is its position among the changes of its top-level field.
-	ranks, counts := make([]int, len(cs)), map[string]int{}
+	ranks := make([]int, len(cs))
+	counts := map[string]int{}
 	order := make([]int, len(cs))
 	for i, c := range cs {
 		field := c.Path[:strings.IndexAny(c.Path+".", ".[")]
@@ -109,7 +110,8 @@ func DiffEncoded(t protoreflect.MessageType, before, after []byte) Differences {
 	if bytes.Equal(before, after) {
 		return nil
 	}
-	if a, b := decode(t, before), decode(t, after); a != nil && b != nil {
+	a := decode(t, before)
+	if b := decode(t, after); a != nil && b != nil {
 		return Diff(a, b)
 	}
 	return Differences{textChange("", string(before), string(after))}
@@ -128,7 +130,8 @@ func join(path, field string) string {
 }
 
 func (d *differ) messages(path string, a, b protoreflect.Message) {
-	a, b = unpack(d.types, a), unpack(d.types, b)
+	a = unpack(d.types, a)
+	b = unpack(d.types, b)
 	if otherType := a.Descriptor() != b.Descriptor(); otherType || timeText(a) != "" {
 		text := func(m protoreflect.Message) string {
 			text := fit(d.types, valueMax, func(p printer) string { return p.message(m) })
@@ -148,7 +151,8 @@ func (d *differ) messages(path string, a, b protoreflect.Message) {
 		case f.IsList():
 			d.lists(path, f, a.Get(f).List(), b.Get(f).List())
 		case f.IsMap():
-			x, y := a.Get(f).Map(), b.Get(f).Map()
+			x := a.Get(f).Map()
+			y := b.Get(f).Map()
 			for _, key := range sortedKeys(x, y) {
 				if !x.Get(key).Equal(y.Get(key)) {
 					d.values(path+"["+d.text(f.MapKey(), key.Value())+"]", f.MapValue(), x.Get(key), y.Get(key))
@@ -158,7 +162,8 @@ func (d *differ) messages(path string, a, b protoreflect.Message) {
 			d.values(path, f, present(a, f), present(b, f))
 		}
 	}
-	if x, y := a.GetUnknown(), b.GetUnknown(); !bytes.Equal(x, y) {
+	x := a.GetUnknown()
+	if y := b.GetUnknown(); !bytes.Equal(x, y) {
 		d.changes = append(d.changes, textChange(join(path, "(unknown fields)"), string(x), string(y)))
 	}
 }
@@ -197,7 +202,9 @@ func (d *differ) text(f protoreflect.FieldDescriptor, v protoreflect.Value) stri
 // lists compares the items between the common start and the common end of two lists. Removed items have
 // their old index, the others their new one.
 func (d *differ) lists(path string, f protoreflect.FieldDescriptor, a, b protoreflect.List) {
-	from, endA, endB := 0, a.Len(), b.Len()
+	from := 0
+	endA := a.Len()
+	endB := b.Len()
 	for from < min(endA, endB) && a.Get(from).Equal(b.Get(from)) {
 		from++
 	}

@@ -79,10 +79,12 @@ func TestDiff(t *testing.T) {
 
 func TestBytesThatDoNotDecode(t *testing.T) {
 	typ := wrapperspb.Int64(0).ProtoReflect().Type()
-	if got, want := DiffEncoded(typ, nil, []byte{0xff}).Under("state").String(), `state: "" -> "\xff"`; got != want {
+	want := `state: "" -> "\xff"`
+	if got := DiffEncoded(typ, nil, []byte{0xff}).Under("state").String(); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if got, want := TextOf(nil, []byte{8, 1}), `{"\b\x01"}`; got != want {
+	want = `{"\b\x01"}`
+	if got := TextOf(nil, []byte{8, 1}); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -93,8 +95,9 @@ func TestLargeMessages(t *testing.T) {
 	for i := range 100 {
 		m.Dependency = append(m.Dependency, fmt.Sprint("d", i))
 	}
-	if got, want := Text(m), `{name:"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"...(5000 `+
-		`bytes) dependency:["d0" "d1" "d2" "d3" +96 more] syntax:"last"}`; got != want {
+	want := `{name:"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"...(5000 ` +
+		`bytes) dependency:["d0" "d1" "d2" "d3" +96 more] syntax:"last"}`
+	if got := Text(m); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	m.Name = nil

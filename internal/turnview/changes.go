@@ -40,7 +40,8 @@ func (k *Types) AddChanges(v *apitypes.TurnView, t *messages.Turn, before State,
 	for _, w := range clip(v, t.GetBuckets()) {
 		c := apitypes.TurnChange{Action: "removed", Path: EntryPath(w)}
 		if !w.GetDeleted() {
-			c.Action, c.After = "set", schema.TextOf(k.Buckets[w.GetBucket()], w.GetValue())
+			c.Action = "set"
+			c.After = schema.TextOf(k.Buckets[w.GetBucket()], w.GetValue())
 		}
 		v.Changes = append(v.Changes, c)
 	}
@@ -67,7 +68,8 @@ func (k *Types) addState(v *apitypes.TurnView, data []byte) {
 		return
 	}
 	content := apitypes.ContentOf(string(k.State.Descriptor().FullName()), k.State.New().Interface(), data)
-	v.State, v.Note = content.JSON, cmp.Or(v.Note, content.Note)
+	v.State = content.JSON
+	v.Note = cmp.Or(v.Note, content.Note)
 }
 
 // clip returns the changes to list, and counts the others.

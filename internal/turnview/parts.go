@@ -87,7 +87,9 @@ func (p *PartPage) add(index uint64, e *messages.Entry) {
 			After: logged.GetAfter().GetIndex(),
 		}
 		if id := t.GetRequest(); part.Place > 0 {
-			part.Session, part.Number, part.LowWater = id.GetClient(), id.GetSequence(), id.GetLowWater()
+			part.Session = id.GetClient()
+			part.Number = id.GetSequence()
+			part.LowWater = id.GetLowWater()
 		}
 		p.Parts = append(p.Parts, part)
 	}

@@ -160,7 +160,7 @@ func (f *SplitFinder) classify(t *transaction, logOf RecoveredLog) (s SplitTrans
 		start, recovered := logOf(actor)
 		beforeLog := !p.prepared && p.reached > 0 && p.reached < max(start.Index, f.unmatched[actor])
 		switch {
-		case p.committed || beforeLog || f.completes(t, actor) || !recovered && t.committed != nil:
+		case p.committed || beforeLog || f.completes(t, actor) || (!recovered && t.committed != nil):
 			s.Kept = append(s.Kept, actor)
 			continue
 		case !recovered || p.prepared || t.awaits(actor) || start.Time > t.time-partsApart:
@@ -171,7 +171,7 @@ func (f *SplitFinder) classify(t *transaction, logOf RecoveredLog) (s SplitTrans
 		if p.prepared {
 			split = split || t.committed != nil
 		} else {
-			split = split || recovered && p.reached > 0
+			split = split || (recovered && p.reached > 0)
 		}
 	}
 	return s, split

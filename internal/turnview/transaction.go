@@ -24,7 +24,8 @@ func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.
 	if cause == nil && prepared == nil && !t.GetDecides() {
 		return nil
 	}
-	v, earlier := &apitypes.TransactionView{}, uint64(len(cause.GetLocked()))
+	v := &apitypes.TransactionView{}
+	earlier := uint64(len(cause.GetLocked()))
 	if cause != nil {
 		v.ID = transactionID(t.GetRequest(), earlier-1)
 	} else if prepared != nil {
@@ -50,7 +51,9 @@ func transactionID(send *messages.RequestID, place uint64) string {
 func (k *Types) viewPrepared(t *apitypes.LoggedTurn) apitypes.TurnView {
 	p := t.GetPrepared()
 	v := k.View(&apitypes.LoggedTurn{Turn: requestOf(p), Preparation: p, Index: t.Index, Term: t.Term, Time: t.Time})
-	v.Result, v.Message, v.Reply = "prepared", "waits for "+apitypes.ActorText(p.GetSends()[0]), nil
+	v.Result = "prepared"
+	v.Message = "waits for " + apitypes.ActorText(p.GetSends()[0])
+	v.Reply = nil
 	return v
 }
 

@@ -62,16 +62,20 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	}
 	switch cause := t.GetCause().GetCause().(type) {
 	case *messages.Cause_Delivery:
-		v.Cause, v.From = "send", cause.Delivery.GetFromKind()+"/"+cause.Delivery.GetFromKey()
+		v.Cause = "send"
+		v.From = cause.Delivery.GetFromKind() + "/" + cause.Delivery.GetFromKey()
 	case *messages.Cause_Atomic:
-		v.Cause, v.From = "send", cause.Atomic.GetFromKind()+"/"+cause.Atomic.GetFromKey()
+		v.Cause = "send"
+		v.From = cause.Atomic.GetFromKind() + "/" + cause.Atomic.GetFromKey()
 	case *messages.Cause_Fired:
-		v.Cause, v.Timer = "timer", cause.Fired.GetName()
+		v.Cause = "timer"
+		v.Timer = cause.Fired.GetName()
 	case *messages.Cause_Work, *messages.Cause_Report:
 		v.Cause = "task"
 	case *messages.Cause_Update:
 		u := cause.Update
-		v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt())
+		v.Cause = "task"
+		v.Message = fmt.Sprintf("attempt %d starts", u.GetAttempt())
 		if u.GetNode() == "" {
 			v.Message = fmt.Sprintf("attempt %d failed and will be retried: %s", u.GetAttempt(), u.GetLastError().GetMessage())
 		}
@@ -86,9 +90,11 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	case t.GetFenced():
 		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
 	case protocol.IsAborted(t.Turn):
-		v.Result, v.Message = "aborted", t.GetRejection().GetMessage()
+		v.Result = "aborted"
+		v.Message = t.GetRejection().GetMessage()
 	case t.GetRejection() != nil:
-		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
+		v.Result = "rejected"
+		v.Message = t.GetRejection().GetMessage()
 	default:
 		if reply := k.Replies[t.GetMethod()]; reply != nil {
 			v.Reply = apitypes.ContentOf("", reply.New().Interface(), replyOf(t.Turn)).JSON
@@ -103,9 +109,10 @@ const stepEnded = "StepEnded"
 // replyOf returns the reply of a turn that has succeeded. If the sender has asked for it, the turn's last send has it.
 // Earlier releases did not log that request, so only the calls of workflows can be recognized in their turns.
 func replyOf(t *messages.Turn) []byte {
-	sends, cause := t.GetSends(), t.GetCause()
+	sends := t.GetSends()
+	cause := t.GetCause()
 	replyTo := cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo())
-	if len(t.GetReply()) > 0 || len(sends) == 0 || replyTo == "" && cause.GetDelivery() == nil {
+	if len(t.GetReply()) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
 		return t.GetReply()
 	}
 	if last := sends[len(sends)-1]; last.GetMethod() == cmp.Or(replyTo, stepEnded) {

@@ -11,7 +11,8 @@ import (
 
 // A message that arrives while its receiver is being spawned is delivered.
 func TestMessageBeforeTheActorIsConnected(t *testing.T) {
-	l, system := loop.New(), actor.NewActorSystem()
+	l := loop.New()
+	system := actor.NewActorSystem()
 	got := 0
 	props := actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {

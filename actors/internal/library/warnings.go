@@ -48,7 +48,8 @@ func (l *WarningLimiter) Allow(kind, message string) (suppressed int, ok bool) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key, now := warningKey{kind, message}, l.steady()
+	key := warningKey{kind, message}
+	now := l.steady()
 	state, known := l.recent[key]
 	if known && time.Duration(now-state.loggedAt) < warningInterval {
 		state.suppressed++

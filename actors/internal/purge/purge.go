@@ -154,7 +154,9 @@ func (t *Tracker) survey() map[uint64]int64 {
 		p.Erased = 0
 	}
 	t.node.EachErasure(func(partition uint64, e *messages.Erasures) {
-		t.of(partition).Erased, newest[partition], sending[partition] = e.GetNewest(), e.GetNewest(), len(e.GetSends()) > 0
+		t.of(partition).Erased = e.GetNewest()
+		newest[partition] = e.GetNewest()
+		sending[partition] = len(e.GetSends()) > 0
 	})
 	for _, report := range t.heard {
 		for _, p := range report.GetPartitions() {
@@ -201,7 +203,8 @@ func (t *Tracker) start(newest map[uint64]int64) {
 		return
 	}
 	t.running = targets
-	began, startedAt := t.steady(), t.clock()
+	began := t.steady()
+	startedAt := t.clock()
 	t.node.PurgeFiles(slices.Sorted(maps.Keys(targets)), func() {
 		waiting := map[uint64]bool{}
 		t.node.EachErasure(func(partition uint64, e *messages.Erasures) { waiting[partition] = len(e.GetSends()) > 0 })
@@ -212,7 +215,8 @@ func (t *Tracker) start(newest map[uint64]int64) {
 				p.Since = startedAt // for erasures that arrived meanwhile
 			}
 		}
-		t.running, t.nextAt = nil, t.steady()+max(pauseMin, pauseFactor*(t.steady()-began))
+		t.nextAt = t.steady() + max(pauseMin, pauseFactor*(t.steady()-began))
+		t.running = nil
 		t.survey()
 		t.save()
 	})

@@ -89,7 +89,8 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	}
 	c.Rows = piece
 	c.Checksum = Checksum(c.GetRows())
-	v.rows, v.checksum = v.rows+uint64(len(piece)), RunningChecksum(v.checksum, c.GetChecksum())
+	v.rows += uint64(len(piece))
+	v.checksum = RunningChecksum(v.checksum, c.GetChecksum())
 	v.spans[0][0] = next
 	if next == nil {
 		v.spans = v.spans[1:]

@@ -24,7 +24,8 @@ func (v *View) keepOrigin(e *messages.EventRow, key []byte) {
 		return k.GetKind() == actors.SubscriptionKind
 	})
 	if subscribed && e.GetOriginIndex() == 0 {
-		e.OriginIndex, e.OriginNumber = binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint32(key[9:])
+		e.OriginIndex = binary.BigEndian.Uint64(key[1:])
+		e.OriginNumber = binary.BigEndian.Uint32(key[9:])
 	}
 }
 

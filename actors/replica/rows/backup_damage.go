@@ -39,11 +39,13 @@ func (v *View) findSkipped() error {
 		if id, ok := d.Actor(); ok {
 			s.actors[id], names[id.String()] = true, true
 		} else {
-			s.ranges, names[d.Subject()] = append(s.ranges, d), true
+			s.ranges = append(s.ranges, d)
+			names[d.Subject()] = true
 		}
 	}
 	if len(s.damage) > 0 {
-		v.snapshot, v.skipped = s, slices.Sorted(maps.Keys(names))
+		v.snapshot = s
+		v.skipped = slices.Sorted(maps.Keys(names))
 	}
 	return nil
 }
@@ -127,7 +129,8 @@ func visitWithoutData(key, value []byte, visit func(key, value []byte) error) er
 
 func (s *withoutDamaged) hides(id actors.ActorID) bool {
 	return s.actors[id] || slices.ContainsFunc(s.ranges, func(d Damage) bool {
-		state, buckets := ActorKey(s.space, id), BucketPrefix(s.space, id)
+		state := ActorKey(s.space, id)
+		buckets := BucketPrefix(s.space, id)
 		return d.Overlaps(state, append(state, 0)) || d.Overlaps(buckets, PrefixEnd(buckets))
 	})
 }

@@ -83,7 +83,8 @@ func TestDamagedPreparedTurnIsNotSkipped(t *testing.T) {
 }
 
 func TestViewHasNoBacklog(t *testing.T) {
-	store, backlog := memstore.New(), &messages.FeedBacklog{Cursor: "1/mirror", Newest: 70}
+	store := memstore.New()
+	backlog := &messages.FeedBacklog{Cursor: "1/mirror", Newest: 70}
 	store.Edit(
 		rows.Op{Kind: rows.Put, Key: rows.BucketKey(space, actors.ActorID{Kind: "till", Key: "a"}, "sales", []byte("1"))},
 		rows.PutMessage(rows.Key(space, protocol.ChangeKey(backlog, 70)), &messages.Change{Key: "deleted"}),

@@ -127,7 +127,8 @@ const (
 // stored scans the entries in the store, a page at a time.
 func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
 	prefix := b.key(bucket, nil)
-	low, high := append(bytes.Clone(prefix), from...), PrefixEnd(prefix)
+	low := append(bytes.Clone(prefix), from...)
+	high := PrefixEnd(prefix)
 	if len(to) > 0 {
 		high = append(bytes.Clone(prefix), to...)
 	}
@@ -196,7 +197,8 @@ func (b *Buckets) Names(limit int) ([]string, error) {
 	hidden := b.over.cleared != nil
 	b.over.mu.Unlock()
 	prefix := BucketPrefix(b.space, b.id)
-	from, to := prefix, PrefixEnd(prefix)
+	from := prefix
+	to := PrefixEnd(prefix)
 	for !hidden && len(set) < limit {
 		// One entry is enough to name a bucket, so the next scan starts after that bucket.
 		note := func(key, _ []byte) error {

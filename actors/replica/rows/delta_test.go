@@ -14,7 +14,8 @@ import (
 func TestDelta(t *testing.T) {
 	letters := rapid.SliceOfN(rapid.ByteRange('a', 'c'), 0, 12)
 	rapid.Check(t, func(t *rapid.T) {
-		before, after := letters.Draw(t, "before"), letters.Draw(t, "after")
+		before := letters.Draw(t, "before")
+		after := letters.Draw(t, "after")
 		got, err := ApplyDelta(before, makeDelta(before, after))
 		if err != nil || !bytes.Equal(got, after) {
 			t.Fatalf("%q to %q: %q, %v", before, after, got, err)

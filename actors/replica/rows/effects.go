@@ -47,7 +47,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	}
 	clear(d.slab)
 	d.parts.reset()
-	d.slab, d.turns = slices.Grow(d.slab[:0], count)[:count], slices.Grow(d.turns[:0], count)
+	d.slab = slices.Grow(d.slab[:0], count)[:count]
+	d.turns = slices.Grow(d.turns[:0], count)
 	e := &messages.Entry{Turns: d.turns}
 	return e, eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
@@ -56,7 +57,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 		case 2<<3 | varint:
 			e.Time = int64(number)
 		case 3<<3 | length:
-			s, last := &d.slab[len(e.GetTurns())], (*messages.Turn)(nil)
+			s := &d.slab[len(e.GetTurns())]
+			last := (*messages.Turn)(nil)
 			if n := len(e.GetTurns()); n > 0 {
 				last = e.Turns[n-1]
 			}

@@ -85,15 +85,18 @@ func SeparateEffects(e *messages.Entry, group uint64, count int) []*messages.Ent
 	at := func(offset uint32) *messages.Entry { return all[min(int(offset), count)] }
 	for _, t := range e.GetTurns() {
 		own := at(t.GetOffset())
-		own.Turns, t.Offset = append(own.Turns, t), 0
+		own.Turns = append(own.Turns, t)
+		t.Offset = 0
 	}
 	for _, d := range e.GetDelivered() {
 		own := at(d.GetOffset())
-		own.Delivered, d.Offset = append(own.Delivered, d), 0
+		own.Delivered = append(own.Delivered, d)
+		d.Offset = 0
 	}
 	for _, c := range e.GetIndexes() {
 		own := at(c.GetOffset())
-		own.Indexes, c.Offset = append(own.Indexes, c), 0
+		own.Indexes = append(own.Indexes, c)
+		c.Offset = 0
 	}
 	if s := e.GetRestore(); s != nil {
 		at(RestoreOffset(s, group)).Restore = s

@@ -40,7 +40,7 @@ func IndexCovers(row *messages.IndexRow, key string) bool {
 // parseIndexKey parses the key of an IndexRow or of an entry.
 func parseIndexKey(rowType byte, key []byte) (*Parsed, error) {
 	kind, rest, _ := bytes.Cut(key, []byte{0})
-	if len(rest) < index.IDBytes || rowType == rowIndex && len(rest) > index.IDBytes {
+	if len(rest) < index.IDBytes || (rowType == rowIndex && len(rest) > index.IDBytes) {
 		return nil, errors.New("it names no index")
 	}
 	p := &Parsed{Number: binary.BigEndian.Uint64(rest)}

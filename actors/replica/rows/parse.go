@@ -117,7 +117,8 @@ func parseNumbered(rowType byte, key []byte) (*Parsed, error) {
 	first := binary.BigEndian.Uint64(key)
 	switch rowType {
 	case rowSend:
-		p.Partition, p.Number = first, binary.BigEndian.Uint64(key[8:])
+		p.Partition = first
+		p.Number = binary.BigEndian.Uint64(key[8:])
 	case rowTask:
 		p.Number = first
 	default:
@@ -159,7 +160,8 @@ func (p *Parsed) check() error {
 		if v.GetPartition() != p.Partition || v.GetSequence() != p.Number {
 			return fmt.Errorf("it holds send %d to partition %d", v.GetSequence(), v.GetPartition())
 		}
-		p.Kind, p.Key = v.GetKind(), v.GetKey()
+		p.Kind = v.GetKind()
+		p.Key = v.GetKey()
 	case *messages.PreparedTurn:
 		if t := v.GetTurn(); t.GetKind() != p.Kind || t.GetKey() != p.Key || len(v.GetSends()) == 0 {
 			return errors.New("it holds no prepared turn of its actor")
@@ -170,14 +172,16 @@ func (p *Parsed) check() error {
 		if v.GetId() != p.Number {
 			return fmt.Errorf("it holds task %d", v.GetId())
 		}
-		p.Kind, p.Key = v.GetKind(), v.GetKey()
+		p.Kind = v.GetKind()
+		p.Key = v.GetKey()
 	case *messages.TimerChange:
 		if v.GetName() != p.Name || v.GetTimer() == nil {
 			return fmt.Errorf("it holds timer %q", v.GetName())
 		}
 		p.Due = v.GetTimer().GetDue()
 	case *messages.EventRow:
-		p.Kind, p.Key = v.GetKind(), v.GetKey()
+		p.Kind = v.GetKind()
+		p.Key = v.GetKey()
 	}
 	return nil
 }

@@ -143,8 +143,9 @@ func (b *Batch) reject(id actors.ActorID) {
 	b.NotActivated = b.Start != nil
 	for i := range b.Turns {
 		t := &b.Turns[i]
-		t.Ran, t.Err = true, &actors.Error{Code: messages.Code_CODE_OVERLOADED, Message: fmt.Sprintf(
+		t.Err = &actors.Error{Code: messages.Code_CODE_OVERLOADED, Message: fmt.Sprintf(
 			"%s of %s did not run: too many handlers of this node are waiting (--workers-max); retry later", t.Name(), id)}
+		t.Ran = true
 	}
 }
 

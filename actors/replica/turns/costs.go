@@ -133,7 +133,8 @@ func (c *Cost) add(took int64) {
 		c.share.Store(slow)
 		return
 	}
-	mean, share := c.mean.Load(), c.share.Load()
+	mean := c.mean.Load()
+	share := c.share.Load()
 	// The mean follows about the last 32 turns. A sample counts as at most eight times the mean,
 	// so that a preempted goroutine does not distort it; the 5 µs let a mean near zero grow.
 	c.mean.Store(mean + (min(took, 8*mean+int64(5*time.Microsecond))-mean)/32)

@@ -47,9 +47,11 @@ func (r *Request) work() *crashes.Work {
 	w := &crashes.Work{Type: messages.WorkType_WORK_TYPE_CALL, Method: r.Name(), Input: r.Payload}
 	switch {
 	case r.Fired != nil:
-		w.Type, w.Name = messages.WorkType_WORK_TYPE_TIMER, r.Fired.GetName()
+		w.Type = messages.WorkType_WORK_TYPE_TIMER
+		w.Name = r.Fired.GetName()
 	case r.Delivery != nil:
-		w.Type, w.Name = messages.WorkType_WORK_TYPE_SEND, r.From().String()
+		w.Type = messages.WorkType_WORK_TYPE_SEND
+		w.Name = r.From().String()
 	case r.Task != nil: // the next attempt may have another result
 		w.Type, w.Name, w.Input = messages.WorkType_WORK_TYPE_TASK, r.Task.Name, []byte(r.Task.ID)
 	}

@@ -145,7 +145,8 @@ func (e *executor) Receive(ctx actor.Context) {
 // run runs a batch or passes it on. False means that the loop continued without a handler, so
 // this goroutine must not touch the loop's data any more.
 func (e *executor) run(m Message) (onLoop bool) {
-	c, b := e.config, m.batch()
+	c := e.config
+	b := m.batch()
 	in := b.instance
 	if in.stopped.Load() {
 		return true

@@ -27,7 +27,9 @@ func TestRejectedBatchLeavesTheActorActive(t *testing.T) {
 			return &counterpb.Count{}, nil
 		}),
 		actors.OnPassivate(func(actors.View[*counterpb.Counter]) { passivated++ }))
-	l, system, w := loop.New(), actor.NewActorSystem(), &fullWorkers{}
+	l := loop.New()
+	system := actor.NewActorSystem()
+	w := &fullWorkers{}
 	behaviors := map[string]*actors.Behavior{"counter": b}
 	c := &Config{System: system, Loop: l, Behaviors: behaviors, Costs: NewCosts(behaviors, func() int64 { return 0 }), Workers: w}
 	replica := system.Root.Spawn(actor.PropsFromFunc(func(actor.Context) {}, actor.WithDispatcher(l)))

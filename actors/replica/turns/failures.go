@@ -61,7 +61,8 @@ func (f *Failures) Add(now uint64, id actors.ActorID, timeout bool, reason strin
 		a = &failingActor{}
 		f.actors[id] = a
 	}
-	a.last, a.reason = now, actors.ErrorText(reason, ReasonBytes)
+	a.last = now
+	a.reason = actors.ErrorText(reason, ReasonBytes)
 	if timeout {
 		a.timeouts++
 	} else {

@@ -30,7 +30,8 @@ func TestLoggerDescribesEachTurnOfABatch(t *testing.T) {
 	open, _ := b.Method("Open")
 	look, _ := b.Method("Look")
 	var log strings.Builder
-	logger, now := slog.New(slog.NewTextHandler(&log, nil)), int64(0)
+	logger := slog.New(slog.NewTextHandler(&log, nil))
+	now := int64(0)
 	r := Runner{Behavior: b, ID: actors.ActorID{Kind: "door", Key: "a"}, host: library.Host{
 		Logger: logger, Warnings: library.NewWarningLimiter(logger, func() int64 { return now }),
 	}}

@@ -104,7 +104,8 @@ func (p *Pool[A]) Remove(a A) {
 // Sorted returns the active actors by kind and key.
 func (p *Pool[A]) Sorted() []A {
 	return slices.SortedFunc(maps.Values(p.active), func(a, b A) int {
-		x, y := a.activation().ID, b.activation().ID
+		x := a.activation().ID
+		y := b.activation().ID
 		return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Key, y.Key))
 	})
 }

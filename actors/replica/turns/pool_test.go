@@ -23,7 +23,9 @@ func TestPool(t *testing.T) {
 		p.Add(a)
 		return a
 	}
-	x, y, z := actor("x"), actor("y"), actor("z")
+	x := actor("x")
+	y := actor("y")
+	z := actor("z")
 	if _, ok := p.LeastRecent(); ok {
 		t.Error("an actor is idle before it was marked as idle")
 	}

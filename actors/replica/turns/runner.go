@@ -65,17 +65,19 @@ func (r *Runner) Run(b *Batch) {
 	var changed []string
 	for i := range b.Turns {
 		t := &b.Turns[i]
-		if i > 0 && b.yield.Load() || t.Fired != nil && slices.Contains(changed, t.Fired.GetName()) {
+		if (i > 0 && b.yield.Load()) || (t.Fired != nil && slices.Contains(changed, t.Fired.GetName())) {
 			return
 		}
 		b.current.Store(int32(i))
 		if t.Delivery != nil && failed[t.From()] {
-			t.Ran, t.Err = true, actors.FromReply(TooEarly(t.Delivery.GetAfter()))
+			t.Ran = true
+			t.Err = actors.FromReply(TooEarly(t.Delivery.GetAfter()))
 			continue
 		}
 		r.turn(b, t, uint64(i))
 		if r.yielded {
-			t.Ran, t.Err, b.CacheBytes = false, nil, r.live.CacheBytes()
+			t.Ran, t.Err = false, nil
+			b.CacheBytes = r.live.CacheBytes()
 			return
 		}
 		ended := r.Costs.ran(t.Method, began)
@@ -187,10 +189,13 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired,
 	}
 	if a := t.Atomic; a != nil {
-		in.Atomic, in.From, in.CorrelationID = a, actors.ActorID{Kind: a.GetFromKind(), Key: a.GetFromKey()}, a.GetCorrelationId()
+		in.Atomic = a
+		in.From = actors.ActorID{Kind: a.GetFromKind(), Key: a.GetFromKey()}
+		in.CorrelationID = a.GetCorrelationId()
 	}
 	in.Caller, in.Claims = t.Caller, t.Claims
-	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
+	in.Task = t.Task
+	in.Failure = cmp.Or(t.Failure, t.Delivery.GetRejection())
 	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil || t.Atomic != nil}
 	r.buckets.masks = t.Fired == nil && !t.NeedsState()
 	if t.Span != nil {

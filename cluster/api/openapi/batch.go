@@ -10,7 +10,8 @@ const (
 
 // batchOperation describes POST /v1/batch, and adds its schemas.
 func batchOperation(types schemas) object {
-	text, integer := typed("string"), typed("integer")
+	text := typed("string")
+	integer := typed("integer")
 	types[batchCallSchema] = object{
 		"type": "object", "required": []string{"kind", "key"}, "additionalProperties": false,
 		"properties": object{

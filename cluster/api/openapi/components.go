@@ -58,7 +58,8 @@ func commonSchemas() schemas {
 	record := func(properties object, required ...string) object {
 		return object{"type": "object", "properties": properties, "required": required}
 	}
-	text, integer := typed("string"), typed("integer")
+	text := typed("string")
+	integer := typed("integer")
 	rejection := record(object{"code": text, "message": text}, "code", "message")
 	return schemas{
 		problemSchema: record(object{

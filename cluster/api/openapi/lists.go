@@ -32,7 +32,8 @@ func listOperation(b *actors.Behavior, types schemas) object {
 			"A filter such as `a = 1 and b in (x, y)`, on the first fields of an index: "+
 				strings.Join(indexes, ", ")+". It needs the permission to read states."))
 	}
-	text, integer := typed("string"), typed("integer")
+	text := typed("string")
+	integer := typed("integer")
 	actor := object{"type": "object", "required": []string{"key", "version", "state_bytes", "behavior_version"}, "properties": object{
 		"key": text, "version": integer, "state_bytes": integer, "behavior_version": integer, "values": arrayOf(text),
 		"state":    types.message(b.State().Descriptor()),

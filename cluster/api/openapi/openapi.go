@@ -17,7 +17,8 @@ type object = map[string]any
 // Document returns the document as a value for encoding/json. With authenticated, it states that
 // callers need a token or a certificate.
 func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
-	paths, types := object{}, commonSchemas()
+	paths := object{}
+	types := commonSchemas()
 	var versions []string
 	for _, b := range behaviors {
 		versions = append(versions, fmt.Sprintf("%s %d", b.Kind(), b.Version()))

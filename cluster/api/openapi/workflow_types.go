@@ -12,7 +12,8 @@ import (
 // runSchemas adds the status and the timeline of a workflow's runs, with the workflow's own result and input in
 // place of an Any. It returns the schemas that refer to them.
 func (s schemas) runSchemas(b *actors.Behavior) (info, timeline object) {
-	infoType, timelineType := (*runpb.Info)(nil).ProtoReflect().Descriptor(), (*runpb.Timeline)(nil).ProtoReflect().Descriptor()
+	infoType := (*runpb.Info)(nil).ProtoReflect().Descriptor()
+	timelineType := (*runpb.Timeline)(nil).ProtoReflect().Descriptor()
 	w := b.Hints().Workflow
 	start, ok := b.Method("Start")
 	if w == nil || !ok {
@@ -42,7 +43,8 @@ func (s schemas) packed(md protoreflect.MessageDescriptor) object {
 	if s.wellKnown(md) == nil {
 		return object{"allOf": []object{head, s.message(md)}}
 	}
-	properties["value"], head["required"] = s.message(md), []string{"@type", "value"}
+	properties["value"] = s.message(md)
+	head["required"] = []string{"@type", "value"}
 	return head
 }
 

@@ -31,7 +31,8 @@ func TestPackedSchemasMatchTheJSONOfNodes(t *testing.T) {
 		if err != nil || json.Unmarshal(text, &sent) != nil {
 			t.Fatalf("%T: %s, %v", m, text, err)
 		}
-		types, md := schemas{}, m.ProtoReflect().Descriptor()
+		types := schemas{}
+		md := m.ProtoReflect().Descriptor()
 		parts := []object{types.packed(md)}
 		if all, ok := parts[0]["allOf"].([]object); ok {
 			parts = []object{all[0], types[string(md.FullName())]}

@@ -11,9 +11,11 @@ import (
 
 // addWorkflow describes a workflow below /v1/workflows/. It returns the methods that have no route there.
 func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*actors.Method) {
-	kind, runs := b.Kind(), "/v1/workflows/"+b.Kind()
+	kind := b.Kind()
+	runs := "/v1/workflows/" + b.Kind()
 	info, timeline := types.runSchemas(b)
-	id, wait := required("path", "id", "The run's ID."), optional("query", "wait", "How long to wait for the run's end, such as `30s`.")
+	id := required("path", "id", "The run's ID.")
+	wait := optional("query", "wait", "How long to wait for the run's end, such as `30s`.")
 	op := func(name, summary string, reply object, parameters ...object) object {
 		return object{
 			"operationId": kind + "." + name, "summary": summary, "tags": []string{kind},
@@ -40,7 +42,8 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		}
 		return o
 	}
-	run, key := runs+"/{id}", ref("parameters", "Idempotency-Key")
+	run := runs + "/{id}"
+	key := ref("parameters", "Idempotency-Key")
 	attribute := optional("query", "attribute",
 		"NAME=VALUE selects the runs with this attribute; all must match. It needs the permission to read states.")
 	attribute["schema"] = arrayOf(typed("string"))

@@ -26,7 +26,8 @@ func (c codec) Unmarshal(data []byte, into any) error {
 	if !ok {
 		return fmt.Errorf("cannot decode into %T", into)
 	}
-	raw.data, raw.json = bytes.Clone(data), c.json() // connect reuses the buffer
+	raw.data = bytes.Clone(data) // connect reuses the buffer
+	raw.json = c.json()
 	return nil
 }
 

@@ -51,13 +51,15 @@ func TestSlowWatchesStayWithinBudget(t *testing.T) {
 	for _, size := range []uint32{300, 4 << 10, 200 << 10, 1 << 20} {
 		synctest.Test(t, func(t *testing.T) {
 			b := &backlog{partitions: 64, events: 40, size: size}
-			r, resume := b.reader(budget), make(chan struct{})
+			r := b.reader(budget)
+			resume := make(chan struct{})
 			var all sync.WaitGroup
 			for range watches {
 				all.Go(func() { b.readAll(t, r, resume) })
 			}
 			synctest.Wait()
-			if got, most := b.sent.Load(), int64(budget+watches*max(2*sched.SmallReadBytes, size)); got > most {
+			most := int64(budget + watches*max(2*sched.SmallReadBytes, size))
+			if got := b.sent.Load(); got > most {
 				t.Errorf("events of %d bytes: the watches hold %d bytes, want at most %d", size, got, most)
 			}
 			b.readAll(t, r, nil) // the stalled ones do not block it
@@ -73,7 +75,8 @@ func TestSlowWatchesStayWithinBudget(t *testing.T) {
 // readAll expects each event once and in order. Unless resume is nil, it waits for it at the
 // first event.
 func (b *backlog) readAll(t *testing.T, r *Reader, resume <-chan struct{}) {
-	complete, newest, left := errors.New("complete"), map[uint64]int64{}, b.partitions*b.events
+	complete := errors.New("complete")
+	newest, left := map[uint64]int64{}, b.partitions*b.events
 	err := r.Watch(t.Context(), WatchRequest{Kind: "k", From: actors.FromStart}, func(i *WatchItem) error {
 		if i.Event == nil {
 			return nil

@@ -93,7 +93,8 @@ func (f *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents,
 		done()
 		return
 	}
-	watch.After, watch.LogTime = s.from.message(), s.from.logTime()
+	watch.After = s.from.message()
+	watch.LogTime = s.from.logTime()
 	timeout := pollGrace
 	if s.size == 0 {
 		timeout += f.request.Wait

@@ -20,7 +20,8 @@ import (
 // reports the given status. If that is named "newer", it also has the index of the others.
 func readerOf(keys [][]string, last *messages.IndexStatus) *Reader {
 	return &Reader{Partitions: func() uint32 { return uint32(len(keys)) }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
-		ask, found := c.GetQuestion().GetFind(), &messages.FoundActors{Index: &messages.IndexStatus{Declared: true, Ready: true}}
+		ask := c.GetQuestion().GetFind()
+		found := &messages.FoundActors{Index: &messages.IndexStatus{Declared: true, Ready: true}}
 		if last != nil && int(c.GetPartition()) == len(keys) && (last.GetName() != "newer" || len(ask.GetAfter()) == 0) {
 			found.Index = last
 		}

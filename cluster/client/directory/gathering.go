@@ -92,7 +92,8 @@ func (g *gathering) readRun(ctx context.Context, i int) error {
 		}
 		for _, found := range slices.Insert(answer.GetOthers(), 0, answer) {
 			if i < end && (len(found.GetNext()) == 0 || len(found.GetActors()) >= size) {
-				g.parts[i].found, g.parts[i].lag, found.Index = found, lag, answer.GetIndex()
+				g.parts[i].found, g.parts[i].lag = found, lag
+				found.Index = answer.GetIndex()
 			}
 			i++
 		}
@@ -125,7 +126,8 @@ func (g *gathering) widen(found []*messages.FoundActor) (open []int, err error) 
 	}
 	for i := range g.parts {
 		p := &g.parts[i]
-		next, before := p.found.GetNext(), *p
+		next := p.found.GetNext()
+		before := *p
 		if len(next) > 0 && (last == nil || g.compare(next, last) < 0) {
 			p.size = g.limit
 		}
@@ -145,7 +147,7 @@ func (g *gathering) widen(found []*messages.FoundActor) (open []int, err error) 
 // statesOnPage returns the size of a part's states up to a position, and whether it lacks any.
 func (g *gathering) statesOnPage(p *part, last []byte) (size int, missing bool) {
 	for _, f := range p.found.GetActors() {
-		if !g.question.page.GetStates() || last != nil && g.compare(f.GetPosition(), last) > 0 {
+		if !g.question.page.GetStates() || (last != nil && g.compare(f.GetPosition(), last) > 0) {
 			break
 		}
 		a := f.GetActor()
@@ -165,7 +167,8 @@ func (g *gathering) read(ctx context.Context, i int) error {
 			return err
 		}
 		p.lag = max(p.lag, lag)
-		p.found.Index, p.found.Next = answer.GetIndex(), answer.GetNext()
+		p.found.Index = answer.GetIndex()
+		p.found.Next = answer.GetNext()
 		p.found.Count += answer.GetCount()
 		p.found.Actors = append(p.found.Actors, answer.GetActors()...)
 		for _, f := range answer.GetActors() {
@@ -193,7 +196,8 @@ func (g *gathering) merge() ([]*messages.FoundActor, error) {
 	var found []*messages.FoundActor
 	statuses := make([]*messages.IndexStatus, len(g.parts))
 	for i, p := range g.parts {
-		found, statuses[i] = append(found, p.found.GetActors()...), p.found.GetIndex()
+		found = append(found, p.found.GetActors()...)
+		statuses[i] = p.found.GetIndex()
 	}
 	if g.question.filters() {
 		if x := summarize(g.question.page.GetFind().GetKind(), statuses, len(g.parts)); x.State != IndexReady {

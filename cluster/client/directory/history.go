@@ -34,7 +34,8 @@ func (r *Reader) ReadHistory(
 	if err != nil {
 		return nil, err
 	}
-	h, end := &History{}, nextOffset(newest)
+	h := &History{}
+	end := nextOffset(newest)
 	// The first question also finds a position beyond the end, which is from another history.
 	for first := true; first || f.offsets[0].before(end); first = false {
 		list, err := f.ask(ctx, 0, &messages.WatchEvents{After: f.offsets[0].message(), LogTime: f.offsets[0].logTime()}, timeout)
@@ -45,7 +46,8 @@ func (r *Reader) ReadHistory(
 		for _, e := range list.GetEvents() {
 			f.offsets[0] = offsetOf(e.GetPosition(), e.GetLogTime())
 			if !visit(e.GetEvent(), f.position()) {
-				h.Next, h.More = f.position(), f.offsets[0].before(end)
+				h.Next = f.position()
+				h.More = f.offsets[0].before(end)
 				return h, nil
 			}
 		}

@@ -82,7 +82,9 @@ func summarize(kind string, statuses []*messages.IndexStatus, partitions int) In
 			continue
 		}
 		declared++
-		x.Built, x.Total, waiting = x.Built+s.GetBuilt(), x.Total+s.GetTotal(), waiting || s.GetAwaitsUpgrade()
+		x.Built += s.GetBuilt()
+		x.Total += s.GetTotal()
+		waiting = waiting || s.GetAwaitsUpgrade()
 		if s.GetReady() {
 			x.ReadyPartitions++
 		}
@@ -95,7 +97,8 @@ func summarize(kind string, statuses []*messages.IndexStatus, partitions int) In
 	case waiting:
 		x.State, x.Detail = IndexWaiting, "it needs a finalized upgrade; run 'ringmaster upgrade finalize'"
 	case x.ReadyPartitions < partitions:
-		x.State, x.Detail = IndexBuilding, fmt.Sprintf("indexed %d of about %d actors", x.Built, x.Total)
+		x.State = IndexBuilding
+		x.Detail = fmt.Sprintf("indexed %d of about %d actors", x.Built, x.Total)
 	}
 	return x
 }

@@ -48,15 +48,18 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 	if err != nil {
 		return nil, err
 	}
-	began, partitions := time.Now(), r.Partitions()
+	began := time.Now()
+	partitions := r.Partitions()
 	if partitions == 0 {
 		return nil, NoCluster()
 	}
 	g := &gathering{question: pageQuestion{r, page, fresh, timeout}, parts: make([]part, partitions)}
 	if find := page.GetFind(); find != nil {
-		g.after, g.limit = find.GetAfter(), int(find.GetLimit())
+		g.after = find.GetAfter()
+		g.limit = int(find.GetLimit())
 	} else {
-		g.after, g.limit = []byte(page.GetList().GetAfter()), int(page.GetList().GetLimit())
+		g.after = []byte(page.GetList().GetAfter())
+		g.limit = int(page.GetList().GetLimit())
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()

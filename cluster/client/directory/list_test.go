@@ -29,14 +29,16 @@ func TestListReadsLittleMoreThanItsPages(t *testing.T) {
 		}
 		var read atomic.Int64
 		r := &Reader{Partitions: func() uint32 { return partitions }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
-			ask, list := c.GetQuestion().GetList(), &messages.ActorList{}
+			ask := c.GetQuestion().GetList()
+			list := &messages.ActorList{}
 			for _, key := range keys[c.GetPartition()-1] {
 				list.More = len(list.GetActors()) == int(ask.GetLimit())
 				if list.GetMore() {
 					break
 				}
 				if key > ask.GetAfter() {
-					list.Actors, list.NextAfter = append(list.Actors, &messages.ListedActor{Key: key}), key
+					list.Actors = append(list.Actors, &messages.ListedActor{Key: key})
+					list.NextAfter = key
 				}
 			}
 			read.Add(int64(len(list.GetActors())))

@@ -31,8 +31,10 @@ func (s *statePartitions) reader() *Reader {
 	return &Reader{
 		Partitions: func() uint32 { return uint32(len(s.keys)) },
 		Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
-			page, list := c.GetQuestion().GetPage(), &messages.ActorList{}
-			after, room := page.GetList().GetAfter(), int(page.GetStateBytes())
+			page := c.GetQuestion().GetPage()
+			list := &messages.ActorList{}
+			after := page.GetList().GetAfter()
+			room := int(page.GetStateBytes())
 			for _, key := range s.keys[c.GetPartition()-1] {
 				if after != "" && (key == after || (key < after) != page.GetDescending()) {
 					continue
@@ -45,7 +47,8 @@ func (s *statePartitions) reader() *Reader {
 				if s.sizes[key] <= room {
 					a.State, room = zeros[:s.sizes[key]], room-s.sizes[key]
 				}
-				list.Actors, list.NextAfter = append(list.Actors, a), key
+				list.Actors = append(list.Actors, a)
+				list.NextAfter = key
 			}
 			payload, _ := proto.Marshal(list)
 			s.questions.Add(1)
@@ -64,7 +67,9 @@ func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
 		for i := range rapid.IntRange(0, 25).Draw(t, "actors") {
 			key := fmt.Sprint(map[bool]int{false: 100 + i, true: 999 - i}[q.Descending])
 			p := rapid.IntRange(0, len(s.keys)-1).Draw(t, "partition")
-			rest, s.keys[p], s.sizes[key] = append(rest, key), append(s.keys[p], key), i%3
+			rest = append(rest, key)
+			s.keys[p] = append(s.keys[p], key)
+			s.sizes[key] = i % 3
 		}
 		for range min(len(rest), 3) {
 			s.sizes[rapid.SampledFrom(rest).Draw(t,
@@ -94,7 +99,8 @@ func TestLargeStatesTravelOnlyIfTheyAreOnThePage(t *testing.T) {
 		s := &statePartitions{keys: make([][]string, 256), sizes: map[string]int{}}
 		for i := range 3 * len(s.keys) {
 			key := fmt.Sprint(1000 + i)
-			s.keys[i%256], s.sizes[key] = append(s.keys[i%256], key), size
+			s.keys[i%256] = append(s.keys[i%256], key)
+			s.sizes[key] = size
 		}
 		page, err := s.reader().Page(t.Context(), actors.ListQuery{States: true, Limit: 20}, Freshness{}, time.Minute)
 		if err != nil || len(page.Actors) != want.actors {

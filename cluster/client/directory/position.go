@@ -57,7 +57,7 @@ func (o offset) message() *messages.EventPosition {
 }
 
 func (o offset) before(other offset) bool {
-	return o.index < other.index || o.index == other.index && o.number < other.number
+	return o.index < other.index || (o.index == other.index && o.number < other.number)
 }
 
 // encodePosition returns the text of a position. partition is 0 for a watch of a kind.
@@ -89,7 +89,7 @@ func decodePosition(text actors.Position) (partition uint64, offsets []offset, e
 		return 0, nil, fmt.Errorf("it has %d bytes, the limit is %d", len(text), positionBytesMax)
 	}
 	b, err := base64.RawURLEncoding.Strict().DecodeString(string(text))
-	if err != nil || len(b) == 0 || b[0] != positionVersion && b[0] != positionVersionWithTimes {
+	if err != nil || len(b) == 0 || (b[0] != positionVersion && b[0] != positionVersionWithTimes) {
 		return 0, nil, malformed
 	}
 	hasTimes := b[0] == positionVersionWithTimes

@@ -196,7 +196,8 @@ func (f *feed) merge(ctx context.Context, x *fetcher, emit func(*WatchItem) erro
 // handle plans the next request to a partition, and emits its answer meanwhile.
 func (f *feed) handle(ctx context.Context, x *fetcher, a answer, emit func(*WatchItem) error) error {
 	defer x.finish(ctx, a.step)
-	partition, list := f.partition(a.slot), new(messages.EventList)
+	partition := f.partition(a.slot)
+	list := new(messages.EventList)
 	err := decode(a.reply, partition, list)
 	switch {
 	case ctx.Err() != nil:

@@ -23,7 +23,8 @@ const (
 type callDecoder struct{ kind, method string }
 
 func (d *callDecoder) decode(b []byte) (*messages.Call, error) {
-	c, f := new(messages.Call), fields{rest: b}
+	c := new(messages.Call)
+	f := fields{rest: b}
 	var payload []byte
 	for len(f.rest) > 0 {
 		switch f.number() {
@@ -63,10 +64,11 @@ func (d *callDecoder) decode(b []byte) (*messages.Call, error) {
 // decodeRequestID returns nil for an unusual request ID. An ID lives longer than its call, so they
 // share no allocation.
 func decodeRequestID(b []byte) *messages.RequestID {
-	r, f := new(struct {
+	r := new(struct {
 		id     messages.RequestID
 		client [SessionBytes]byte
-	}), fields{rest: b}
+	})
+	f := fields{rest: b}
 	for len(f.rest) > 0 {
 		switch f.number() {
 		case 1<<3 | delimited:
@@ -89,7 +91,8 @@ func decodeRequestID(b []byte) *messages.RequestID {
 type replyDecoder struct{ node string }
 
 func (d *replyDecoder) decode(b []byte) (*messages.Reply, error) {
-	r, f := new(messages.Reply), fields{rest: b}
+	r := new(messages.Reply)
+	f := fields{rest: b}
 	var payload []byte
 	for len(f.rest) > 0 {
 		switch f.number() {

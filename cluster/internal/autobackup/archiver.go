@@ -97,7 +97,8 @@ func (a *archiver) run(ctx context.Context) {
 
 // pause returns the time until the next step. Intervals begin at full seconds.
 func (a *archiver) pause() time.Duration {
-	s, table := a.known.Load(), a.cfg.Engine.Table()
+	s := a.known.Load()
+	table := a.cfg.Engine.Table()
 	starting := s.GetProgress().GetEpoch() != table.GetArchive() || table.GetArchive() == 0 || archive.Complete(s.GetProgress()).IsZero()
 	if starting && !a.owner().abandoning() && a.failures == 0 && table.GetRestoring() == 0 {
 		return startInterval
@@ -138,7 +139,8 @@ func (a *archiver) step(ctx context.Context) error {
 			a.cfg.Logger.Error("the archive has a gap: no replica has the next entries; a base backup will follow")
 		}
 		if a.upload != nil && time.Since(a.upload.started) > slowUpload {
-			newest.FailedNode, newest.Failure = w.Node, fmt.Sprintf("%s has not taken a segment within %v", s.GetLocation(), slowUpload)
+			newest.FailedNode = w.Node
+			newest.Failure = fmt.Sprintf("%s has not taken a segment within %v", s.GetLocation(), slowUpload)
 		}
 	})
 	if err != nil || a.upload != nil || time.Now().Before(a.retry) || !a.mayUpload(ctx, s) {
@@ -191,7 +193,8 @@ func (a *archiver) start(ctx context.Context, location string, segment *archive.
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	folder, done := a.folder, make(chan error, 1)
+	folder := a.folder
+	done := make(chan error, 1)
 	a.upload = &upload{header: segment.Header, started: time.Now(), cancel: cancel, done: done}
 	go func() {
 		defer cancel()
@@ -206,7 +209,8 @@ func (a *archiver) start(ctx context.Context, location string, segment *archive.
 
 // finish commits the outcome of an upload. If that fails, the node writes the entries again.
 func (a *archiver) finish(ctx context.Context, failure error) error {
-	self, epoch := a.cfg.Self.GetName(), a.epoch
+	self := a.cfg.Self.GetName()
+	epoch := a.epoch
 	var header *messages.ArchiveHeader
 	if failure == nil {
 		if a.failures > 0 {
@@ -225,7 +229,8 @@ func (a *archiver) finish(ctx context.Context, failure error) error {
 		switch {
 		case s.GetProgress().GetEpoch() != epoch:
 		case failure != nil:
-			s.FailedNode, s.Failure = self, backups.Shorten(failure.Error())
+			s.Failure = backups.Shorten(failure.Error())
+			s.FailedNode = self
 		case !slices.Equal(a.recipients, s.GetRecipients()): // the node writes the entries again, for the new keys
 		default:
 			before := archive.Complete(s.GetProgress())

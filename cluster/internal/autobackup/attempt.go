@@ -39,7 +39,8 @@ type attempt struct {
 
 // run returns when the backup is complete and verified, or at the latest when its time is up.
 func (a *attempt) run(ctx context.Context, source *writer) (backups.Result, error) {
-	begin, limit := time.Now(), a.schedule.TimeLimit()
+	begin := time.Now()
+	limit := a.schedule.TimeLimit()
 	ctx, cancelLimit := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %v; raise --time-limit or --rate", limit))
 	defer cancelLimit()
 	a.advance(phaseChecking, 0)
@@ -60,7 +61,8 @@ func (a *attempt) run(ctx context.Context, source *writer) (backups.Result, erro
 		Encrypted: len(a.schedule.Recipients) > 0, Partial: len(m.GetLost()) > 0,
 	}
 	for _, f := range m.GetFiles() {
-		r.Bytes, r.Rows = r.Bytes+f.GetBytes(), r.Rows+f.GetRows()
+		r.Bytes += f.GetBytes()
+		r.Rows += f.GetRows()
 	}
 	return r, nil
 }
@@ -108,7 +110,8 @@ func (a *attempt) watch(ctx context.Context, source *writer) error {
 		}
 		_ = source.refresh(ctx) // the check before the manifest is the one that must succeed
 		a.mu.Lock()
-		stalled, phase := time.Since(a.advanced) > stallLimit, a.phase
+		stalled := time.Since(a.advanced) > stallLimit
+		phase := a.phase
 		a.mu.Unlock()
 		switch {
 		case !source.state().Runs(a.Attempt):
@@ -129,7 +132,8 @@ func (a *attempt) advance(phase string, bytes int) {
 	if phase != a.phase {
 		a.phase, a.bytes = phase, 0
 	}
-	a.bytes, a.advanced = a.bytes+uint64(bytes), time.Now()
+	a.bytes += uint64(bytes)
+	a.advanced = time.Now()
 }
 
 func (a *attempt) progress() (phase string, bytes uint64) {

@@ -23,11 +23,13 @@ const startWait = 10 * time.Second
 // followSchedule takes the next step toward the chain that the schedule calls for. The table gets a chain first, so
 // that the replicas keep their logs before a node reads them.
 func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.ArchiveState) error {
-	plan, table := w.state(), a.cfg.Engine.Table()
+	plan := w.state()
+	table := a.cfg.Engine.Table()
 	if plan == nil {
 		return nil
 	}
-	schedule, epoch := plan.Schedule, table.GetArchive()
+	schedule := plan.Schedule
+	epoch := table.GetArchive()
 	switch stored := s.GetProgress().GetEpoch(); {
 	case epoch != 0 && (plan.Ownership.Abandoning || plan.Ownership.Keeps(epoch)):
 		return setArchive(ctx, a.catalog, false)
@@ -49,7 +51,8 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 	}
 	_, err := a.update(ctx, func(s *messages.ArchiveState) {
 		if s.GetProgress().GetEpoch() < epoch {
-			s.Progress, s.Location, s.Recipients = archive.NewProgress(table), schedule.Location, schedule.Recipients
+			s.Progress = archive.NewProgress(table)
+			s.Location, s.Recipients = schedule.Location, schedule.Recipients
 			s.FailedNode, s.Failure, s.Rekeyed, s.Diverged = "", "", 0, false
 		}
 		s.Every = int64(schedule.LogEvery())

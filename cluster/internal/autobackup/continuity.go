@@ -63,7 +63,7 @@ func (c *continuity) finishRead(result *storedChain) error {
 
 // diverged reports whether the chain has another history. The logs must be newer than the progress, and that newer than stored.
 func (c *continuity) diverged(w *archive.Writer, p *messages.ArchiveProgress, logs []*messages.CommittedLog) bool {
-	return w.Diverged(p, logs) || c.stored != nil && (c.stored.AheadOf(p) || w.Diverged(c.stored.Progress, logs))
+	return w.Diverged(p, logs) || (c.stored != nil && (c.stored.AheadOf(p) || w.Diverged(c.stored.Progress, logs)))
 }
 
 // mayUpload reports whether the chain was compared with the location, and no copy of the cluster writes there.

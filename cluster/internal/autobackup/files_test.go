@@ -35,7 +35,8 @@ func TestBackupsLeaveTheLastSpaceToTheData(t *testing.T) {
 }
 
 func TestOperationsThatHangAreLeftBehindAndLimited(t *testing.T) {
-	f, timeUp := newFiles("n1", nil), errors.New("the time is up")
+	f := newFiles("n1", nil)
+	timeUp := errors.New("the time is up")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(timeUp)
 	hang := func() (any, error) { <-t.Context().Done(); return nil, nil }

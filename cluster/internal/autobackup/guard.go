@@ -120,11 +120,13 @@ func (g *guard) step(ctx context.Context, s *backups.ScheduleState) error {
 }
 
 func (g *guard) look(ctx context.Context, s *backups.ScheduleState) (*backups.Sighting, error) {
-	table, location := g.w.cfg.Engine.Table(), s.Schedule.Location
+	table := g.w.cfg.Engine.Table()
+	location := s.Schedule.Location
 	seen := &backups.Sighting{
 		Location: location, First: !g.started.Load(), Recovered: table.GetRecovered(), Nonce: rand.Uint64(), Time: time.Now().UTC(),
 	}
-	seen.Self, seen.Copied = g.w.cfg.Self.GetPeerAddress(), g.w.cfg.Copied
+	seen.Self = g.w.cfg.Self.GetPeerAddress()
+	seen.Copied = g.w.cfg.Copied
 	for _, m := range table.GetMembers() {
 		seen.Addresses = append(seen.Addresses, m.GetPeerAddress())
 	}
@@ -181,7 +183,8 @@ func (g *guard) show(ctx context.Context, seen *backups.Sighting, token backups.
 		}
 	}
 	if g.shown != token {
-		g.shown, g.shownAt = token, time.Now()
+		g.shown = token
+		g.shownAt = time.Now()
 	}
 	return nil
 }

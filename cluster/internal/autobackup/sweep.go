@@ -43,7 +43,9 @@ func (w *writer) sweepInputs(s *backups.ScheduleState) sweepInputs {
 // rules.
 func (w *writer) sweep(ctx context.Context) error {
 	s := w.state()
-	inputs, inventory, pruned := w.sweepInputs(s), w.inventory(ctx, s), false
+	inputs := w.sweepInputs(s)
+	inventory := w.inventory(ctx, s)
+	pruned := false
 	unfinished := false
 	if inventory.Error == "" && s.FirstChain != 0 { // else garbage may remain, whose segments must outlast it
 		var err error
@@ -56,7 +58,8 @@ func (w *writer) sweep(ctx context.Context) error {
 		pruned = s.Reconcile(inventory)
 		return nil
 	})
-	w.swept, w.nextSweep = inputs, time.Now().Add(sweepInterval)
+	w.swept = inputs
+	w.nextSweep = time.Now().Add(sweepInterval)
 	switch {
 	case pruned && err == nil:
 		w.nextSweep = time.Time{}

@@ -107,7 +107,8 @@ func (w *writer) step(ctx context.Context) error {
 
 // failWhileBlocked records a due backup as failed if a candidate cannot use the location.
 func (w *writer) failWhileBlocked(ctx context.Context, s *backups.ScheduleState) error {
-	cause, now := w.guard.blocked(s), time.Now().UTC()
+	cause := w.guard.blocked(s)
+	now := time.Now().UTC()
 	if cause == nil || !s.Due(now) {
 		return nil
 	}
@@ -211,7 +212,8 @@ func (w *writer) backUp(ctx context.Context) error {
 			return errNotDue
 		}
 		s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), time.Now().UTC())
-		a.Attempt, a.schedule = s.SetBase(w.chain(s).Base), *s.Schedule
+		a.Attempt = s.SetBase(w.chain(s).Base)
+		a.schedule = *s.Schedule
 		return nil
 	})
 	if err != nil {

@@ -73,7 +73,8 @@ func TestRefuseWaitsAndCloseCancels(t *testing.T) {
 func TestEventSourceReturnsToAStoppedNode(t *testing.T) {
 	h := NewMount(http.NotFoundHandler(), nil, true)
 	h.Close()
-	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/v1/actors/counter/a/Get/live", nil)
+	w := httptest.NewRecorder()
+	r := httptest.NewRequest(http.MethodGet, "/v1/actors/counter/a/Get/live", nil)
 	r.Header.Set("Accept", "text/event-stream")
 	h.ServeHTTP(w, r)
 	if w.Code != http.StatusOK || !strings.HasPrefix(w.Body.String(), "event: problem\ndata: {\"code\":\"unavailable\"") {

@@ -184,7 +184,8 @@ func withDuplicates(reports []*messages.CopyReport, table *messages.Table) []*me
 		}
 		for i := range uint64(c.GetOthers()) {
 			duplicate := proto.CloneOf(c)
-			duplicate.Partition, duplicate.Others, duplicate.Duplicate = c.GetPartition()+i+1, 0, true
+			duplicate.Partition = c.GetPartition() + i + 1
+			duplicate.Others, duplicate.Duplicate = 0, true
 			reports = append(reports, duplicate)
 		}
 	}

@@ -114,7 +114,8 @@ func (r Ring) ask(ctx context.Context, call *messages.Call, request, answer prot
 	if err != nil {
 		return fmt.Errorf("%s: the request does not encode: %w", call.GetMethod(), err)
 	}
-	call.Kind, call.Key, call.Payload, call.TimeoutMs = ring.SystemKind, ring.TableKey, payload, timeLeftMillis(ctx)
+	call.Kind, call.Key, call.Payload = ring.SystemKind, ring.TableKey, payload
+	call.TimeoutMs = timeLeftMillis(ctx)
 	replies := make(chan *messages.Reply, 1)
 	r.engine.Submit(call, func(reply *messages.Reply) { replies <- reply })
 	select {

@@ -66,7 +66,8 @@ func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
 	}
 	var spans []keySpan
 	for _, row := range slices.Backward(replicas) {
-		group, applied := row.GetPartition(), &messages.AppliedRow{}
+		group := row.GetPartition()
+		applied := &messages.AppliedRow{}
 		if group > partition {
 			continue
 		}
@@ -82,7 +83,7 @@ func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
 			newer := rows.PartitionOf(spans[0].from)
 			_, kept, err := store.Get(rows.LogKey(newer, split.GetIndex()+1))
 			if err := cmp.Or(err, rows.ReadMeta(store, newer, rows.MetaTruncated, cut)); err != nil ||
-				!kept && cut.GetIndex() != split.GetIndex() {
+				(!kept && cut.GetIndex() != split.GetIndex()) {
 				return spans, err
 			}
 			end = min(end, split.GetIndex()+1)
@@ -98,7 +99,8 @@ func (h *historyReader) begin(key, value []byte) error {
 	if err != nil || e == nil {
 		return err
 	}
-	h.page.Begins, h.page.BeginsAt = rows.LogIndex(key), time.Unix(0, e.GetTime()).UTC()
+	h.page.Begins = rows.LogIndex(key)
+	h.page.BeginsAt = time.Unix(0, e.GetTime()).UTC()
 	return rows.ErrStop
 }
 
@@ -150,7 +152,8 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 func (h *historyReader) add(t apitypes.LoggedTurn) {
 	if t.GetPrepared() != nil && h.decided {
 		if h.decision > 0 {
-			h.page.Turns[h.decision-1].Preparation, h.decision = t.GetPrepared(), 0
+			h.page.Turns[h.decision-1].Preparation = t.GetPrepared()
+			h.decision = 0
 		}
 		return
 	}

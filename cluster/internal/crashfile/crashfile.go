@@ -67,7 +67,8 @@ func Open(dataDir string, cfg crashes.Config) (*Files, *crashes.Guard) {
 	}
 	f.dir = filepath.Join(dataDir, subdirectory)
 	now := readHost()
-	saved, death := f.readRecords(), f.readDeath(now)
+	saved := f.readRecords()
+	death := f.readDeath(now)
 	if death != nil {
 		f.extendHistory(Crash{Restarted: time.Now(), Cause: death.Cause})
 	}

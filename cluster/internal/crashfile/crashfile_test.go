@@ -85,14 +85,15 @@ func TestEvidenceOfRealProcesses(t *testing.T) {
 		t.Run(ending, func(t *testing.T) {
 			dir := t.TempDir()
 			endProcess(t, dir, ending)
-			f, m := &Files{dir: filepath.Join(dir, subdirectory)}, readHost()
+			f := &Files{dir: filepath.Join(dir, subdirectory)}
+			m := readHost()
 			m.kills = machine.MemoryKills{}
 			d := f.readDeath(m)
 			if d.Cause != want || strings.HasPrefix(d.Label, "job/task Work ") != (want != "") || len(d.Running) != 1 || d.AliveAt == 0 {
 				t.Errorf("got %+v, want the cause %q", d, want)
 			}
 			m.boot++
-			if d := f.readDeath(m); want == "" && d != nil || want != "" && len(d.Running) > 0 {
+			if d := f.readDeath(m); (want == "" && d != nil) || (want != "" && len(d.Running) > 0) {
 				t.Errorf("after a power loss: %+v", d)
 			}
 		})
@@ -167,7 +168,8 @@ func TestHistoryLastsUntilAnOrderlyStop(t *testing.T) {
 
 func TestSurvivedKillsDoNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, survived := &Files{dir: t.TempDir()}, machine.MemoryKills{Machine: 1}
+		f := &Files{dir: t.TempDir()}
+		survived := machine.MemoryKills{Machine: 1}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		f.followKills(ctx, machine.MemoryKills{}, func() machine.MemoryKills { return survived })

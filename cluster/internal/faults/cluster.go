@@ -94,7 +94,8 @@ func (c *Cluster) Inject(ctx context.Context, name, fault string, duration, dela
 				before := len(s.Links)
 				s.Links = slices.DeleteFunc(s.Links, func(l Link) bool { return l.To == name })
 				if fault == apitypes.FaultIsolate {
-					s.Links, s.ForMs = append(s.Links, Link{To: name, Drop: true}), duration.Milliseconds()
+					s.Links = append(s.Links, Link{To: name, Drop: true})
+					s.ForMs = duration.Milliseconds()
 				}
 				return len(s.Links) != before || fault == apitypes.FaultIsolate
 			})

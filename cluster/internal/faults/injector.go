@@ -158,7 +158,7 @@ func (f *Injector) faultOf(who, plane string, names Names) (drop bool, delay tim
 	}
 	name, id := names(who)
 	for _, l := range *links {
-		if l.To != "*" && l.To != name && l.To != id || l.Plane != "" && l.Plane != plane {
+		if (l.To != "*" && l.To != name && l.To != id) || (l.Plane != "" && l.Plane != plane) {
 			continue
 		}
 		if l.Drop || l.LossPercent > rand.Int64N(100) {

@@ -40,7 +40,8 @@ func NewSkewedClock(now func() int64, offset time.Duration, ppm int64) *SkewedCl
 func (c *SkewedClock) Set(offset time.Duration, ppm int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.offset, c.ppm, c.since = int64(offset), ppm, c.now()
+	c.since = c.now()
+	c.offset, c.ppm = int64(offset), ppm
 }
 
 // Now returns the time.

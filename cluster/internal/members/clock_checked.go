@@ -65,7 +65,8 @@ func NewCheckedClock(own, steady func() int64, members int) *CheckedClock {
 
 // Now returns the time, and whether it was compared with the other members' clocks.
 func (c *CheckedClock) Now() (now int64, known bool) {
-	steady, own := c.steady(), c.own()
+	steady := c.steady()
+	own := c.own()
 	if r := c.allowed.Load(); r != nil {
 		own = min(max(own, steady+r.least), steady+r.most)
 	}

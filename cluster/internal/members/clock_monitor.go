@@ -18,7 +18,7 @@ func ClockAhead(members []gossip.Member) map[string]time.Duration {
 	ahead := map[string]time.Duration{}
 	var all []time.Duration
 	for _, m := range members {
-		if m.Self || m.State == gossip.Alive && m.ClockKnown {
+		if m.Self || (m.State == gossip.Alive && m.ClockKnown) {
 			ahead[m.NodeID] = m.ClockAhead
 			all = append(all, m.ClockAhead)
 		}

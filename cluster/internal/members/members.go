@@ -108,7 +108,7 @@ func (d *Directory) Known() []gossip.Known {
 // Linked reports whether a node is connected or is this node.
 func (d *Directory) Linked(nodeID string) bool {
 	up := func(p transport.PeerStatus) bool { return p.NodeID == nodeID && p.Up }
-	return nodeID == d.self || d.running() && slices.ContainsFunc(d.parts.Links.Peers(), up)
+	return nodeID == d.self || (d.running() && slices.ContainsFunc(d.parts.Links.Peers(), up))
 }
 
 // NodesWith returns the sorted names of the linked members that serve a kind.

@@ -65,7 +65,8 @@ func (a *Attempts) Stats() []apitypes.CallStats {
 		if !ok || m.Write(&times) != nil || times.GetHistogram().GetSampleCount() == 0 {
 			continue
 		}
-		c.Seconds.Count, c.Seconds.Sum = times.GetHistogram().GetSampleCount(), times.GetHistogram().GetSampleSum()
+		c.Seconds.Count = times.GetHistogram().GetSampleCount()
+		c.Seconds.Sum = times.GetHistogram().GetSampleSum()
 		for _, b := range times.GetHistogram().GetBucket() {
 			c.Seconds.Bounds = append(c.Seconds.Bounds, b.GetUpperBound())
 			c.Seconds.Counts = append(c.Seconds.Counts, b.GetCumulativeCount())

@@ -19,14 +19,17 @@ func TestPacer(t *testing.T) {
 			}
 			return time.Since(start)
 		}
-		if got, want := passes(1000, 2, 200*time.Microsecond), 200*time.Millisecond; got != want {
+		want := 200 * time.Millisecond
+		if got := passes(1000, 2, 200*time.Microsecond); got != want {
 			t.Errorf("a loop with little load took %v, want %v", got, want)
 		}
 		passes(2000, 20, 50*time.Microsecond)
-		if got, want := passes(100, 20, 50*time.Microsecond), 100*paceInterval; got != want {
+		want = 100 * paceInterval
+		if got := passes(100, 20, 50*time.Microsecond); got != want {
 			t.Errorf("a loaded loop made 100 passes in %v, want %v", got, want)
 		}
-		if got, want := passes(100, 200, time.Millisecond), 100*time.Millisecond; got != want {
+		want = 100 * time.Millisecond
+		if got := passes(100, 200, time.Millisecond); got != want {
 			t.Errorf("long passes took %v, want %v: they must not be delayed", got, want)
 		}
 	})

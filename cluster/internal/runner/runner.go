@@ -69,7 +69,8 @@ func Start(cfg Config) *Runner {
 	}
 	r := &Runner{cfg: cfg, stop: make(chan struct{})}
 	for i, l := range cfg.Loops {
-		own, p := &running{Loop: l, name: strconv.Itoa(i), ended: make(chan struct{})}, &pacer{began: time.Now()}
+		own := &running{Loop: l, name: strconv.Itoa(i), ended: make(chan struct{})}
+		p := &pacer{began: time.Now()}
 		var began time.Time
 		l.AtPassStart(func() { began = time.Now() })
 		l.AtPassEnd(func() { own.busy.Add(int64(time.Since(began))) })
@@ -109,7 +110,8 @@ func (l *running) run() {
 // takeOver continues the loop on a new goroutine if it is still in the visit of user code that was seen before. It then
 // returns the name of the handler.
 func (l *running) takeOver(seen *uint64) (handler string, blocked bool) {
-	visit, before := l.Visit(), *seen
+	visit := l.Visit()
+	before := *seen
 	*seen = visit
 	if visit == 0 || visit != before || !l.HandOff(visit) {
 		return "", false

@@ -23,7 +23,8 @@ func await[T any](t testing.TB, what string, c <-chan T) T {
 
 func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 	l := loop.New()
-	ticks, stuck := make(chan struct{}, 1000), make(chan string, 10)
+	ticks := make(chan struct{}, 1000)
+	stuck := make(chan string, 10)
 	r := Start(Config{
 		Loops:    []*loop.Loop{l},
 		Interval: time.Millisecond,
@@ -37,7 +38,8 @@ func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 	})
 	await(t, "the first tick", ticks)
 
-	release, owned := make(chan struct{}), make(chan bool, 1)
+	release := make(chan struct{})
+	owned := make(chan bool, 1)
 	l.Schedule(func() {
 		stay := l.EnterUserAs(&loop.Guest{Name: func() string { return "Wait of counter/alice" }, Blocks: func() {}})
 		<-release
@@ -63,7 +65,8 @@ func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 func TestCloseDoesNotWaitForAStuckHandler(t *testing.T) {
 	l := loop.New()
 	r := Start(Config{Loops: []*loop.Loop{l}, Interval: time.Hour, Tick: func() {}, Blocked: func(string) {}})
-	entered, release := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	release := make(chan struct{})
 	l.Schedule(func() {
 		stay := l.EnterUser()
 		close(entered)
@@ -84,7 +87,8 @@ func TestCloseDoesNotWaitForAStuckHandler(t *testing.T) {
 // TestTicksComeTogether checks that ticks are combined only while the node is idle.
 func TestTicksComeTogether(t *testing.T) {
 	const long = 1_000_000 // far longer than any test
-	ticks, together := make(chan struct{}, 100), make(chan int, 2)
+	ticks := make(chan struct{}, 100)
+	together := make(chan int, 2)
 	awake := make(chan struct{})
 	together <- 3
 	together <- long

@@ -24,7 +24,7 @@ const (
 // crashAlerts reports a node's recent crashes. It omits a single one without a cause, which may be an operator's kill -9.
 func crashAlerts(name string, history []crashfile.Crash, suspects func() []string, now time.Time) []apitypes.Alert {
 	recent := slices.DeleteFunc(slices.Clone(history), func(c crashfile.Crash) bool { return now.Sub(c.Restarted) > crashMemory })
-	if len(recent) == 0 || len(recent) == 1 && recent[0].Cause == "" {
+	if len(recent) == 0 || (len(recent) == 1 && recent[0].Cause == "") {
 		return nil
 	}
 	last := recent[len(recent)-1]

@@ -28,7 +28,7 @@ func TestCrashAlerts(t *testing.T) {
 	} {
 		history := slices.Repeat([]crashfile.Crash{{Restarted: now.Add(-c.ago), Cause: c.cause}}, c.count)
 		got := crashAlerts("n1", history, suspects, now)
-		if (got == nil) != (c.want == "") || got != nil && (!strings.Contains(got[0].Message, c.want) || got[0].Degrades != c.degrades) {
+		if (got == nil) != (c.want == "") || (got != nil && (!strings.Contains(got[0].Message, c.want) || got[0].Degrades != c.degrades)) {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

@@ -53,8 +53,9 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 	// cluster. A refused node has no link, and does not affect the cluster's health.
 	list = slices.DeleteFunc(list, func(m apitypes.MemberStatus) bool {
 		foreign := table.GetEpoch() > 0 && ring.MemberByID(table, m.NodeID) == nil
-		alive, former := m.State == gossip.Alive.String(), m.Standing == apitypes.StandingFormer
-		return former && !alive || foreign && !former && (!alive || !m.Linked)
+		alive := m.State == gossip.Alive.String()
+		former := m.Standing == apitypes.StandingFormer
+		return (former && !alive) || (foreign && !former && (!alive || !m.Linked))
 	})
 	slices.SortFunc(list, func(a, b apitypes.MemberStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
@@ -65,25 +66,31 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 // addTableEntry adds what the table has about a member.
 func addTableEntry(m *apitypes.MemberStatus, table *messages.Table) {
 	entry := ring.MemberByID(table, m.NodeID)
-	m.Weight, m.Level = max(entry.GetWeight(), 1), entry.GetLevel()
+	m.Weight = max(entry.GetWeight(), 1)
+	m.Level = entry.GetLevel()
 	if entry != nil {
 		m.Name = entry.GetName() // gossip may have a name that was rejected
 	}
 	for _, s := range table.GetStandings() {
 		if s.GetNodeId() == m.NodeID {
-			m.Standing, m.StandingSince, m.StandingReason = apitypes.StandingName(s.GetState()), timeOf(s.GetSince()), s.GetReason()
+			m.Standing = apitypes.StandingName(s.GetState())
+			m.StandingSince = timeOf(s.GetSince())
+			m.StandingReason = s.GetReason()
 		}
 	}
 	for _, f := range table.GetFormer() {
 		if f.GetNodeId() == m.NodeID {
-			m.Standing, m.StandingSince, m.StandingReason = apitypes.StandingFormer, timeOf(f.GetSince()), f.GetReason()
+			m.Standing = apitypes.StandingFormer
+			m.StandingSince = timeOf(f.GetSince())
+			m.StandingReason = f.GetReason()
 		}
 	}
 	on := func(list []*messages.ReplicaAddress) bool {
 		return slices.ContainsFunc(list, func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == m.NodeID })
 	}
 	for _, a := range table.GetAssignments() {
-		here, wanted := on(a.GetReplicas()), on(a.GetTarget())
+		here := on(a.GetReplicas())
+		wanted := on(a.GetTarget())
 		if here {
 			m.Copies++
 		}

@@ -21,7 +21,7 @@ func (r *Reader) Memory() apitypes.MemoryStatus {
 // memoryAlerts reports a budget that the node can't keep by slowing callers down. exhausted means that it
 // has shrunk its parts as far as it can.
 func memoryAlerts(name string, m apitypes.MemoryStatus, exhausted bool) []apitypes.Alert {
-	if !m.Enforced || !exhausted && m.ResidentBytes <= m.BudgetBytes {
+	if !m.Enforced || (!exhausted && m.ResidentBytes <= m.BudgetBytes) {
 		return nil
 	}
 	return []apitypes.Alert{{

@@ -29,7 +29,9 @@ func (r *Reader) partitions(s *node.Status, table *messages.Table) []apitypes.Pa
 		}
 		p.Replicas = apitypes.NamesOf(table, ring.ReplicasOf(table, id))
 		if a := ring.AssignmentOf(table, id); len(a.GetTarget()) > 0 {
-			p.Target, p.MoveReason, p.MoveSince = apitypes.NamesOf(table, a.GetTarget()), a.GetReason(), timeOf(a.GetSince())
+			p.Target = apitypes.NamesOf(table, a.GetTarget())
+			p.MoveReason = a.GetReason()
+			p.MoveSince = timeOf(a.GetSince())
 		}
 		if report := reports[id]; report != nil {
 			r.addReport(&p, report, table)
@@ -41,18 +43,28 @@ func (r *Reader) partitions(s *node.Status, table *messages.Table) []apitypes.Pa
 
 // addReport adds what the replica on this node reports.
 func (r *Reader) addReport(p *apitypes.PartitionStatus, report *messages.ReplicaReport, table *messages.Table) {
-	p.Role, p.Term, p.Failure = report.GetRole(), max(p.Term, report.GetTerm()), report.GetFailure()
-	p.Commit, p.Applied, p.Outdated = report.GetCommit(), report.GetApplied(), report.GetOutdated()
-	p.LiveActors, p.SendsWaiting, p.WorksOpen = report.GetLiveActors(), report.GetSendsWaiting(), report.GetWorksOpen()
-	p.Troubled, p.Bytes = r.failing(report.GetTroubled()), report.GetBytes()
+	p.Role = report.GetRole()
+	p.Term = max(p.Term, report.GetTerm())
+	p.Failure = report.GetFailure()
+	p.Commit = report.GetCommit()
+	p.Applied = report.GetApplied()
+	p.Outdated = report.GetOutdated()
+	p.LiveActors = report.GetLiveActors()
+	p.SendsWaiting = report.GetSendsWaiting()
+	p.WorksOpen = report.GetWorksOpen()
+	p.Troubled = r.failing(report.GetTroubled())
+	p.Bytes = report.GetBytes()
 	if p.Failure != "" {
 		p.Role = apitypes.RoleStopped
 	}
 	if p.Role != apitypes.RoleMaster {
 		return
 	}
-	p.Recovered, p.Blocked = report.GetRecovered(), report.GetBlocked()
-	p.Turns, p.Reads, p.CallsPerSec = report.GetTurns(), report.GetReads(), r.cfg.Stats.rate(p.ID, report.GetTerm())
+	p.Recovered = report.GetRecovered()
+	p.Blocked = report.GetBlocked()
+	p.CallsPerSec = r.cfg.Stats.rate(p.ID, report.GetTerm())
+	p.Turns = report.GetTurns()
+	p.Reads = report.GetReads()
 	nodes := map[uint64]string{}
 	a := ring.AssignmentOf(table, p.ID)
 	for _, address := range slices.Concat(a.GetReplicas(), a.GetTarget()) {
@@ -68,7 +80,9 @@ func (r *Reader) addReport(p *apitypes.PartitionStatus, report *messages.Replica
 		}
 		return out
 	}
-	p.Voters, p.Outgoing, p.Learners = names(report.GetVoters()), names(report.GetOutgoing()), names(report.GetLearners())
+	p.Voters = names(report.GetVoters())
+	p.Outgoing = names(report.GetOutgoing())
+	p.Learners = names(report.GetLearners())
 	p.Copying = apitypes.CopyingOf(report.GetCopies(), nodes)
 }
 

@@ -76,7 +76,8 @@ func (s *Stats) Supervised(e supervisor.Event) {
 		child.Restarts++
 		return // the reason came with the failure
 	}
-	child.Reason, child.At = e.Why, time.Unix(0, e.When).UTC()
+	child.Reason = e.Why
+	child.At = time.Unix(0, e.When).UTC()
 }
 
 // OwnerActed records an action of the ring owner.

@@ -171,7 +171,8 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
 	status.Alerts = append(status.Alerts, r.diskAlerts(s.BlockingDisks)...)
-	status.Memory, status.Damage = r.Memory(), apitypes.DamageOf(s.Damage)
+	status.Memory = r.Memory()
+	status.Damage = apitypes.DamageOf(s.Damage)
 	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
 	status.Alerts = append(status.Alerts, crashAlerts(r.cfg.Self.GetName(), r.cfg.Crashes, r.cfg.Suspects, time.Now())...)
@@ -179,14 +180,17 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	if err := r.cfg.Failure(); err != nil {
 		status.Failure = err.Error()
 	}
-	status.Partitions, status.Locked = r.partitions(s, table), lockedActors(s)
+	status.Partitions = r.partitions(s, table)
+	status.Locked = lockedActors(s)
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	backup, backupAlerts := r.cfg.Backups()
-	status.Backup, status.Alerts = backup, append(status.Alerts, backupAlerts...)
+	status.Backup = backup
+	status.Alerts = append(status.Alerts, backupAlerts...)
 	status.Members = r.memberList(s, table, status.Partitions)
 	status.Joining = apitypes.JoiningOf(s.Health.GetJoining(), status.Members, table, time.Now())
-	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), r.leftoverKinds(s)
+	status.LostPartitions = ring.Lost(table)
+	status.LeftoverKinds = r.leftoverKinds(s)
 	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
 		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()))
 	return status

@@ -27,7 +27,8 @@ func TestStatusWaitsOnlyForTransfers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				begin, before, after := time.Now(), &messages.Route{Masters: []string{""}}, &messages.Route{Masters: []string{"n2"}}
+				begin := time.Now()
+				before, after := &messages.Route{Masters: []string{""}}, &messages.Route{Masters: []string{"n2"}}
 				route := func() *messages.Route {
 					if time.Since(begin) < test.elected {
 						return before
@@ -84,7 +85,7 @@ func TestRefusedAlerts(t *testing.T) {
 		m := gossip.Member{State: gossip.Alive, Since: now.Add(-test.age)}
 		m.NodeID, m.Name, m.Level = id, id, test.level
 		alerts := refusedAlerts([]gossip.Member{m}, []string{"linked"}, table, now)
-		if (len(alerts) > 0) != (test.want != "") || len(alerts) > 0 && !strings.Contains(alerts[0].Message, test.want) {
+		if (len(alerts) > 0) != (test.want != "") || (len(alerts) > 0 && !strings.Contains(alerts[0].Message, test.want)) {
 			t.Errorf("%s: alerts %v, want %q", id, alerts, test.want)
 		}
 	}

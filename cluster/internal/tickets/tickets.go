@@ -91,7 +91,7 @@ func (t *Ticket) Check() error {
 		return errors.New("the ticket allows nothing; name at least one method")
 	case len(t.Methods) > methodsMax:
 		return fmt.Errorf("the ticket has %d methods; the limit is %d", len(t.Methods), methodsMax)
-	case t.Lifetime != 0 && t.Lifetime < time.Second || t.Lifetime > LifetimeMax:
+	case (t.Lifetime != 0 && t.Lifetime < time.Second) || t.Lifetime > LifetimeMax:
 		return fmt.Errorf("the ticket's lifetime is %v; it must be between 1s and 24h", t.Lifetime)
 	}
 	for _, m := range t.Methods {
@@ -219,7 +219,8 @@ func Verify(text, publicKey string, now time.Time) (t *Ticket, expires time.Time
 	if parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.EdDSA}); err != nil || parsed.Claims(key, &p) != nil {
 		return nil, time.Time{}, errors.New("it is malformed, or its signature is wrong")
 	}
-	issued, expires := p.IssuedAt.Time(), p.Expiry.Time()
+	issued := p.IssuedAt.Time()
+	expires = p.Expiry.Time()
 	if issued.After(now.Add(clockSkew)) {
 		return nil, time.Time{}, errors.New("it was issued in the future; check the clocks of its issuer and this node")
 	}

@@ -98,7 +98,8 @@ func (w *CertificateWatch) Status(now time.Time) []apitypes.CertificateStatus {
 	for _, e := range certs.Expiries(w.tls.CurrentAPI()) {
 		s := apitypes.CertificateStatus{Certificate: e.Certificate, Subject: e.Subject, Issuer: e.Issuer, Expires: e.Expires.UTC()}
 		if now.After(e.Warning) {
-			what, fix := "the certificate of "+w.self.GetName(), "ringmaster certs renew"
+			what := "the certificate of " + w.self.GetName()
+			fix := "ringmaster certs renew"
 			if e.Certificate == "ca" {
 				what, fix = "the CA "+e.Subject, "ringmaster certs renew --ca"
 			}

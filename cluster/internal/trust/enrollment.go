@@ -110,7 +110,8 @@ func (c *EnrollmentConfig) forward(r *http.Request, body []byte, accept func(*ht
 		if c.TLS.Secure() {
 			next.URL.Scheme = "https"
 		}
-		next.Body, next.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+		next.Body = io.NopCloser(bytes.NewReader(body))
+		next.ContentLength = int64(len(body))
 		resp, err := others.RoundTrip(next)
 		if err != nil {
 			continue // another member may answer
@@ -134,7 +135,7 @@ func (c *EnrollmentConfig) peers(ctx context.Context) ([]keyring.Peer, error) {
 	for i := range status.Members {
 		m := &status.Members[i]
 		alive := m.State == "alive"
-		if m.Standing == apitypes.StandingFormer || !alive && ring.MemberByID(c.Members.Table(), m.NodeID) == nil {
+		if m.Standing == apitypes.StandingFormer || (!alive && ring.MemberByID(c.Members.Table(), m.NodeID) == nil) {
 			continue
 		}
 		peers = append(peers,

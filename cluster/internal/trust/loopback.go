@@ -18,7 +18,7 @@ func NodeToken(accessFile string) (string, error) {
 	defer files.Lock(name)()
 	text, err := files.ReadText(name)
 	token := strings.TrimSpace(string(text))
-	if errors.Is(err, fs.ErrNotExist) || err == nil && token == "" {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && token == "") {
 		token, _ = access.NewToken()
 		err = files.Replace(name, []byte(token+"\n"), 0o600)
 	}

@@ -37,7 +37,7 @@ func (t *TLS) VerifyPeer(members Members, cert *x509.Certificate, nodeID, name s
 func nameFits(table *messages.Table, nodeID, name string, linked func(nodeID string) bool) error {
 	owner := ring.MemberByName(table, name).GetNodeId()
 	known := ring.MemberByID(table, nodeID) != nil
-	if owner == "" || owner == nodeID || !known && !linked(owner) {
+	if owner == "" || owner == nodeID || (!known && !linked(owner)) {
 		return nil
 	}
 	return fmt.Errorf("the certificate is for %s, which is the name of node %s and not of node %s; "+

@@ -103,7 +103,7 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	for _, m := range others {
 		id := m.GetNodeId()
-		if s.busy[id] || s.sent[id] == digest && !compare {
+		if s.busy[id] || (s.sent[id] == digest && !compare) {
 			continue
 		}
 		compare = compare && s.sent[id] != digest

@@ -77,7 +77,7 @@ func (t *TLS) Server() *tls.Config {
 	switch {
 	case t.Source != nil:
 		return t.Source.Server(tls.VerifyClientCertIfGiven)
-	case t.API == nil || t.Policy == nil && !t.RequiresCertificate():
+	case t.API == nil || (t.Policy == nil && !t.RequiresCertificate()):
 		return t.API
 	}
 	c := t.API.Clone()
@@ -87,7 +87,7 @@ func (t *TLS) Server() *tls.Config {
 
 // RequiresCertificate reports whether all clients but probes need a certificate.
 func (t *TLS) RequiresCertificate() bool {
-	return t.Policy == nil && (t.Source != nil || t.API != nil && t.API.ClientAuth == tls.RequireAndVerifyClientCert)
+	return t.Policy == nil && (t.Source != nil || (t.API != nil && t.API.ClientAuth == tls.RequireAndVerifyClientCert))
 }
 
 // Revoked reports whether the access file revokes a certificate.

@@ -69,6 +69,7 @@ func Context(ctx context.Context) *messages.TraceContext {
 	if !c.IsValid() {
 		return nil
 	}
-	traceID, spanID := c.TraceID(), c.SpanID()
+	traceID := c.TraceID()
+	spanID := c.SpanID()
 	return &messages.TraceContext{TraceId: traceID[:], SpanId: spanID[:], Sampled: c.IsSampled(), State: c.TraceState().String()}
 }

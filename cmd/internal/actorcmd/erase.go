@@ -311,7 +311,8 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		}
 		code, why := exit.Failed, "interrupted"
 		if errors.Is(context.Cause(ctx), errErasureTimeout) {
-			code, why = exit.Deadline, fmt.Sprintf("timed out after %v (--wait-timeout)", ec.timeLimit)
+			code = exit.Deadline
+			why = fmt.Sprintf("timed out after %v (--wait-timeout)", ec.timeLimit)
 		}
 		return s, exit.Errorf(code, "%s while waiting for %s\n  the erasure continues; wait again with: %s",
 			why, reported, ec.waitCommand())

@@ -52,9 +52,10 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 			return nil
 		}
 		if t.GetDecides() && undecided != nil {
-			logged.Preparation, undecided = undecided.GetPrepared(), nil
+			logged.Preparation = undecided.GetPrepared()
+			undecided = nil
 		}
-		if h.before > 0 && t.Index >= h.before || turnview.LostConflict(t.Turn) {
+		if (h.before > 0 && t.Index >= h.before) || turnview.LostConflict(t.Turn) {
 			return nil
 		}
 		page = append(page, archivedTurn{logged, turnview.State{Data: before.GetState(), Exists: before != nil, Known: true}})
@@ -82,7 +83,8 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 // period returns the part of the requested period that the archive has. Like a node's history, it begins after the
 // actor's last erasure.
 func (h *history) period(ctx context.Context, archive *pointintime.Archive) (from, to time.Time, err error) {
-	from, to = archive.Earliest(), archive.Latest()
+	from = archive.Earliest()
+	to = archive.Latest()
 	h.env.Say("the archive reaches from %s to %s", from.Local().Format(time.DateTime), to.Local().Format(time.DateTime))
 	if h.since.Latest {
 		h.since.Time = to

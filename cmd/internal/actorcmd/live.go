@@ -53,7 +53,8 @@ func (l *liveCall) run(c *cobra.Command, r nodeapi.Remote, path, request string)
 			return exit.Errorf(exit.Usage, "--%s does not apply to --live and --until", flag)
 		}
 	}
-	ctx, query, limit := c.Context(), url.Values{"request": {request}}, r.Timeout
+	ctx := c.Context()
+	query, limit := url.Values{"request": {request}}, r.Timeout
 	if c.Flags().Changed("until") {
 		query.Set("until", l.until)
 	}

@@ -105,7 +105,8 @@ func (c *cursor) key() string {
 func (c *cursor) take() (a CopiedActor, err error) {
 	a.Key = c.key()
 	if c.states.key == a.Key {
-		a.Version, a.State = number(c.states.fields[0]), c.states.fields[1]
+		a.Version = number(c.states.fields[0])
+		a.State = c.states.fields[1]
 		err = c.states.next()
 	}
 	var parts []part
@@ -140,7 +141,8 @@ func number(field []byte) uint64 {
 func cut(parts []part, size int64) (head, tail []part) {
 	for size > 0 {
 		n := min(size, parts[0].size)
-		head, size = append(head, part{parts[0].offset, n}), size-n
+		head = append(head, part{parts[0].offset, n})
+		size -= n
 		parts[0].offset, parts[0].size = parts[0].offset+n, parts[0].size-n
 		if parts[0].size == 0 {
 			parts = parts[1:]

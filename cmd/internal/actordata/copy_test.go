@@ -97,7 +97,8 @@ func TestCommittedTransactionsAreAdded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	session, answers := protocol.AtomicSession(1, 1, 0), &messages.SessionRow{}
+	session := protocol.AtomicSession(1, 1, 0)
+	answers := &messages.SessionRow{}
 	var entries, prepared, states []*messages.Row
 	for i, a := range []struct {
 		key               string

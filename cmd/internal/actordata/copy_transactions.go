@@ -59,7 +59,7 @@ func (c *KindCopy) Actors() iter.Seq2[CopiedActor, error] {
 		finishNext := func(stored CopiedActor) bool {
 			a, exists, err := afterTurn(stored, turns[0])
 			turns = turns[1:]
-			return !exists && err == nil || yield(a, err) && err == nil
+			return (!exists && err == nil) || (yield(a, err) && err == nil)
 		}
 		for a, err := range c.stored() {
 			if err != nil {
@@ -91,7 +91,8 @@ func afterTurn(stored CopiedActor, t *messages.Turn) (a CopiedActor, exists bool
 		Exists: stored.Key != "", saved: stored.Buckets,
 	}
 	if !s.Exists && len(t.GetBuckets())+len(t.GetTimers()) > 0 { // its master will store an empty state
-		s.Exists, s.Version = true, t.GetBehaviorVersion()
+		s.Exists = true
+		s.Version = t.GetBehaviorVersion()
 	}
 	if err := s.apply(t); err != nil {
 		return a, false, err

@@ -39,7 +39,8 @@ func IsCSVHeader(header []string) bool {
 
 // CSVHeader returns the header of an export: the key, the version, each field, and the binary form.
 func (t *Types) CSVHeader() []string {
-	header, fields := []string{keyColumn, versionColumn}, t.State.Descriptor().Fields()
+	header := []string{keyColumn, versionColumn}
+	fields := t.State.Descriptor().Fields()
 	for i := range fields.Len() {
 		header = append(header, fields.Get(i).JSONName())
 	}
@@ -53,7 +54,8 @@ func (t *Types) CSV(header []string) (*CSV, error) {
 	if md.ParentFile().Package() == "google.protobuf" && md.Fields().Len() > 0 {
 		return nil, fmt.Errorf("the state of %s is a %s, which has no columns; use JSON Lines", t.Kind, md.FullName())
 	}
-	c, known := &CSV{types: t}, t.CSVHeader()
+	c := &CSV{types: t}
+	known := t.CSVHeader()
 	for _, name := range header {
 		name = strings.TrimSpace(name)
 		i := slices.Index(known, name)
@@ -69,7 +71,8 @@ func (t *Types) CSV(header []string) (*CSV, error) {
 		default:
 			name = known[i]
 		}
-		c.header, c.fields = append(c.header, name), append(c.fields, md.Fields().ByJSONName(name))
+		c.header = append(c.header, name)
+		c.fields = append(c.fields, md.Fields().ByJSONName(name))
 	}
 	if !slices.Contains(c.header, keyColumn) {
 		return nil, fmt.Errorf("the column %s is missing", keyColumn)
@@ -171,7 +174,7 @@ func textCell(s string) string {
 	case s != strings.TrimSpace(s) || innerFormula.MatchString(s) ||
 		strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
 		return jsonCell(appendString(nil, s))
-	case s == "" || converted.MatchString(s) && (s[0] == '-' || !exactNumber.MatchString(s)):
+	case s == "" || (converted.MatchString(s) && (s[0] == '-' || !exactNumber.MatchString(s))):
 		return "'" + s
 	}
 	return s
@@ -186,12 +189,12 @@ func valueCell(fd protoreflect.FieldDescriptor, value json.RawMessage) string {
 	var s string
 	if json.Unmarshal(value, &s) != nil || value[0] != '"' || isJSON(fd) {
 		s = jsonCell(value)
-		if isNumber := s[0] == '-' || s[0] >= '0' && s[0] <= '9'; !isNumber || exactNumber.MatchString(s) {
+		if isNumber := s[0] == '-' || (s[0] >= '0' && s[0] <= '9'); !isNumber || exactNumber.MatchString(s) {
 			return s
 		}
 		return "'" + s
 	}
-	if fd.Kind() != protoreflect.StringKind && exactNumber.MatchString(s) || s == "" && !fd.HasPresence() {
+	if (fd.Kind() != protoreflect.StringKind && exactNumber.MatchString(s)) || (s == "" && !fd.HasPresence()) {
 		return s
 	}
 	return textCell(s)

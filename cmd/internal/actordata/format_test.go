@@ -126,7 +126,8 @@ func TestBase64KeepsWhatJSONLoses(t *testing.T) {
 }
 
 func TestLinesOfEntries(t *testing.T) {
-	types, post := must(TypesOf(room.Behavior())), must(encode(&roompb.Post{Text: "hi"}))
+	types := must(TypesOf(room.Behavior()))
+	post := must(encode(&roompb.Post{Text: "hi"}))
 	for want, e := range map[string]*Entry{
 		`"posts","entry":"ü\"","type":"room.Post","value":{"number":"0","author":"","text":"hi","time":"0"}}`: {
 			Bucket: "posts", Key: []byte(`ü"`), Value: post,

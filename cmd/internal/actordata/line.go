@@ -107,7 +107,7 @@ func appendString(line []byte, s string) []byte {
 // KindOf returns the kind of a line of an export; "" if it is no such line.
 func KindOf(line []byte) string {
 	var f lineFields
-	if json.Unmarshal(line, &f) != nil || f.Key == "" || f.State == nil && f.StateBase64 == nil && f.Bucket == "" {
+	if json.Unmarshal(line, &f) != nil || f.Key == "" || (f.State == nil && f.StateBase64 == nil && f.Bucket == "") {
 		return ""
 	}
 	return f.Kind

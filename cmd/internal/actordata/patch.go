@@ -151,7 +151,8 @@ func (p *patcher) addChange(ctx context.Context, pair entryPair) error {
 			return err
 		}
 	}
-	p.step.Patch.Entries, p.bytes = append(p.step.Patch.Entries, e), p.bytes+size
+	p.step.Patch.Entries = append(p.step.Patch.Entries, e)
+	p.bytes += size
 	return nil
 }
 

@@ -33,7 +33,8 @@ func entriesOf(s *Snapshot) map[string]string {
 }
 
 func (o *oneActor) set(s *Snapshot) {
-	o.stored, o.entries = actors.Stored{State: s.State, Version: s.Version}, entriesOf(s)
+	o.entries = entriesOf(s)
+	o.stored = actors.Stored{State: s.State, Version: s.Version}
 }
 
 func (o *oneActor) has(s *Snapshot) bool {
@@ -41,7 +42,8 @@ func (o *oneActor) has(s *Snapshot) bool {
 }
 
 func TestPatchOverwritesOnlyExpectedData(t *testing.T) {
-	good, bad := lobbyWith(1, "a", "good", "b", "good", "same", ""), lobbyWith(2, "a", "bad", "c", "", "same", "")
+	good := lobbyWith(1, "a", "good", "b", "good", "same", "")
+	bad := lobbyWith(2, "a", "bad", "c", "", "same", "")
 	newer := lobbyWith(2)
 	newer.Version = 2
 	for name, c := range map[string]struct {
@@ -68,7 +70,8 @@ func TestPatchOverwritesOnlyExpectedData(t *testing.T) {
 	} {
 		// The racing change comes before each of the calls of a patch: two comparisons and the write.
 		for raceAt := 1; raceAt <= 3; raceAt++ {
-			o, raced := newActor(), false
+			o := newActor()
+			raced := false
 			o.set(c.from)
 			o.before = func(call int) error {
 				if c.racing != nil && call == raceAt {
@@ -100,7 +103,8 @@ func TestLargePatchContinuesAfterAnInterruption(t *testing.T) {
 	for i := range protocol.PatchEntriesMax + 10 {
 		many = append(many, fmt.Sprint(i), "x")
 	}
-	large, errStop := lobbyWith(2, many...), errors.New("interrupted")
+	large := lobbyWith(2, many...)
+	errStop := errors.New("interrupted")
 	for _, c := range []struct {
 		from, to *Snapshot
 		outcome  Outcome
@@ -130,7 +134,8 @@ func TestLargePatchContinuesAfterAnInterruption(t *testing.T) {
 
 // A later transaction may have given an entry its old value. Undoing only the other actors' parts would create money.
 func TestJointPatchNeedsEachEntryUnchanged(t *testing.T) {
-	before, after := lobbyWith(1, "coins", "100"), lobbyWith(1, "coins", "130")
+	before := lobbyWith(1, "coins", "100")
+	after := lobbyWith(1, "coins", "130")
 	for stored, want := range map[*Snapshot]bool{after: true, before: false} {
 		o := newActor()
 		o.set(stored)

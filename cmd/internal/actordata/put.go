@@ -57,7 +57,8 @@ type Result struct {
 
 func (r *Result) add(step *messages.PutResult) {
 	r.StateChanged = r.StateChanged || step.GetStateChanged()
-	r.Written, r.Removed = r.Written+int(step.GetWritten()), r.Removed+int(step.GetRemoved())
+	r.Written += int(step.GetWritten())
+	r.Removed += int(step.GetRemoved())
 	switch {
 	case step.GetExists():
 		r.Outcome = Exists
@@ -125,7 +126,8 @@ func (p *putter) add(ctx context.Context, e *Entry) error {
 			return err
 		}
 	}
-	p.step.Entries, p.bytes = append(p.step.Entries, e), p.bytes+size
+	p.step.Entries = append(p.step.Entries, e)
+	p.bytes += size
 	return nil
 }
 
@@ -135,7 +137,7 @@ func sizeOf(e *Entry) int {
 
 // full reports whether the next step, which has some entries, lacks room for one of this size.
 func (p *putter) full(entries, size int) bool {
-	return entries > 0 && p.bytes+size > stepBytes || p.bytes > 0 && p.bytes+size > messageBytesMax
+	return (entries > 0 && p.bytes+size > stepBytes) || (p.bytes > 0 && p.bytes+size > messageBytesMax)
 }
 
 // send runs the next step.

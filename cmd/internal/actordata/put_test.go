@@ -110,7 +110,8 @@ func sorted(entries map[string]string) iter.Seq2[*Entry, error] {
 }
 
 func someEntries(r *rand.Rand, count, bytes int) map[string]string {
-	entries, values := map[string]string{}, []string{strings.Repeat("x", bytes), strings.Repeat("y", bytes)}
+	entries := map[string]string{}
+	values := []string{strings.Repeat("x", bytes), strings.Repeat("y", bytes)}
 	for range count {
 		key := fmt.Sprint(r.IntN(count)) + strings.Repeat("\x00", r.IntN(2))
 		entries[messages.EntryPosition(bucketNames[r.IntN(3)], []byte(key))] = values[r.IntN(2)]
@@ -125,13 +126,16 @@ func lobby(posts uint64, entries map[string]string) Actor {
 
 func TestPutMakesBucketsEqual(t *testing.T) {
 	testkit.Slow(t)
-	r, o := rand.New(rand.NewPCG(1, 2)), newActor()
+	r := rand.New(rand.NewPCG(1, 2))
+	o := newActor()
 	// The sizes reach the limits of the client's steps and of the engine's turns.
 	for i, size := range []struct{ count, bytes int }{
 		{0, 0}, {5, 0}, {6, 1}, {5000, 1}, {3, 1}, {30, 200_000}, {4, 1}, {9, 700_000}, {0, 0},
 	} {
 		entries := someEntries(r, size.count, size.bytes)
-		a, before, want := lobby(uint64(i/2), entries), maps.Clone(o.entries), Result{Outcome: Replaced, StateChanged: i%2 == 0}
+		a := lobby(uint64(i/2), entries)
+		before := maps.Clone(o.entries)
+		want := Result{Outcome: Replaced, StateChanged: i%2 == 0}
 		if i == 0 {
 			want.Outcome = Created
 		}
@@ -162,7 +166,8 @@ func TestPutMakesBucketsEqual(t *testing.T) {
 }
 
 func TestInterruptedPutIsCompleted(t *testing.T) {
-	o, entries := newActor(), someEntries(rand.New(rand.NewPCG(1, 2)), 8, 200_000)
+	o := newActor()
+	entries := someEntries(rand.New(rand.NewPCG(1, 2)), 8, 200_000)
 	o.before = func(call int) error { return map[int]error{3: context.Canceled}[call] }
 	if _, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{}); err == nil || len(o.entries) != 4 {
 		t.Fatalf("got %v with %d entries", err, len(o.entries))
@@ -174,7 +179,8 @@ func TestInterruptedPutIsCompleted(t *testing.T) {
 }
 
 func TestPutNoticesCommandsBetweenSteps(t *testing.T) {
-	o, entries := newActor(), someEntries(rand.New(rand.NewPCG(1, 2)), 8, 200_000)
+	o := newActor()
+	entries := someEntries(rand.New(rand.NewPCG(1, 2)), 8, 200_000)
 	o.before = func(call int) error {
 		if call == 2 {
 			o.stored.State = lobby(2, nil).State
@@ -188,8 +194,10 @@ func TestPutNoticesCommandsBetweenSteps(t *testing.T) {
 }
 
 func TestPutKeepsBucketsIfAsked(t *testing.T) {
-	o, entries := newActor(), map[string]string{"a\x00k": "v"}
-	o.stored.Version, o.entries = 1, maps.Clone(entries)
+	o := newActor()
+	entries := map[string]string{"a\x00k": "v"}
+	o.stored.Version = 1
+	o.entries = maps.Clone(entries)
 	a := lobby(1, nil)
 	a.KeepBuckets = true
 	got, err := Put(t.Context(), o, a, nil, Options{Replace: true})

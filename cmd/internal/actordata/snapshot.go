@@ -132,8 +132,8 @@ func pairs(from, to iter.Seq2[*Entry, error]) iter.Seq2[entryPair, error] {
 		b, errB, _ := nextTo()
 		for errA == nil && errB == nil && (a != nil || b != nil) {
 			var pair entryPair
-			takeA := b == nil || a != nil && positionOf(a) <= positionOf(b)
-			takeB := a == nil || b != nil && positionOf(b) <= positionOf(a)
+			takeA := b == nil || (a != nil && positionOf(a) <= positionOf(b))
+			takeB := a == nil || (b != nil && positionOf(b) <= positionOf(a))
 			if takeA {
 				pair.from = a
 				a, errA, _ = nextFrom()

@@ -71,7 +71,8 @@ func (s *TurnSorter) Add(t Turn) error {
 	}
 	s.count++
 	sortKey := binary.BigEndian.AppendUint64([]byte(t.GetKey()+"\x00"), s.count)
-	s.pending, s.bytes = append(s.pending, pendingTurn{sortKey, data, t.Time.UnixNano()}), s.bytes+len(sortKey)+len(data)+turnBytes
+	s.pending = append(s.pending, pendingTurn{sortKey, data, t.Time.UnixNano()})
+	s.bytes = s.bytes + len(sortKey) + len(data) + turnBytes
 	if s.bytes < s.runBytes {
 		return nil
 	}

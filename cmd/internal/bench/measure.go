@@ -28,9 +28,14 @@ func measure(ctx context.Context, cfg Config, start func(*load.Load)) *Report {
 	// The verification needs the outcome of every command.
 	report.Acknowledged = l.Stop(context.WithoutCancel(ctx))
 
-	report.DurationS, report.OpsPerS = s.Period.Seconds(), s.PerSecond()
-	report.P50Ms, report.P99Ms, report.P999Ms, report.MaxMs = s.Millis(50), s.Millis(99), s.Millis(99.9), s.Millis(100)
-	report.ClientCPUS, report.ClientCPUUsPerOp = used.Seconds(), s.MicrosPerCall(used)
+	report.DurationS = s.Period.Seconds()
+	report.OpsPerS = s.PerSecond()
+	report.P50Ms = s.Millis(50)
+	report.P99Ms = s.Millis(99)
+	report.P999Ms = s.Millis(99.9)
+	report.MaxMs = s.Millis(100)
+	report.ClientCPUS = used.Seconds()
+	report.ClientCPUUsPerOp = s.MicrosPerCall(used)
 	return report
 }
 

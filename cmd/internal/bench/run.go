@@ -127,7 +127,8 @@ func (r *Run) send(key *keyState, done func(error)) {
 	key.issued++
 	number := key.issued
 	key.mu.Unlock()
-	w, start := r.workload, r.now()
+	w := r.workload
+	start := r.now()
 	call := &messages.Call{
 		Kind: w.kind, Key: key.name, Method: w.command, Payload: w.payload(number), Query: w.reads,
 		TimeoutMs: uint32(r.cfg.Timeout.Milliseconds()),

@@ -135,7 +135,8 @@ func (t *Transfers) Verify(ctx context.Context, report *Report) {
 		changed = !slices.Equal(before, balances)
 	}
 	if err != nil {
-		report.Unread, report.ErrorSample = len(t.accounts), "verification: "+err.Error()
+		report.ErrorSample = "verification: " + err.Error()
+		report.Unread = len(t.accounts)
 		return
 	}
 	t.compare(balances, report)

@@ -60,7 +60,10 @@ func MeasureWorkflow(ctx context.Context, cfg Config, steps int, clients []Execu
 			})
 		}
 	})
-	report.Workload, report.Steps, report.Keys = Workflow, steps, int(runs.Load())
-	report.Verified, report.Lost, report.Duplicated = int(report.Acknowledged), lost.Load(), duplicated.Load()
+	report.Workload, report.Steps = Workflow, steps
+	report.Keys = int(runs.Load())
+	report.Verified = int(report.Acknowledged)
+	report.Lost = lost.Load()
+	report.Duplicated = duplicated.Load()
 	return report, nil
 }

@@ -35,7 +35,7 @@ func Files(path string) ([]string, error) {
 	err := filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
 		ending := strings.ToLower(filepath.Ext(file))
 		if err == nil && !entry.IsDir() &&
-			(file == path || slices.Contains([]string{".crt", ".pem", ".cer"}, ending) && !strings.HasPrefix(entry.Name(), ".")) {
+			(file == path || (slices.Contains([]string{".crt", ".pem", ".cer"}, ending) && !strings.HasPrefix(entry.Name(), "."))) {
 			list = append(list, file)
 		}
 		return err
@@ -74,7 +74,8 @@ func Describe(file string, now time.Time) ([]Certificate, error) {
 // pairProblem compares a certificate with its key and with the ca.crt beside it, if they
 // exist.
 func pairProblem(file string, chain []*x509.Certificate) string {
-	dir, owner := filepath.Dir(file), strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+	dir := filepath.Dir(file)
+	owner := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	if _, err := certs.Load(dir, owner); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err.Error()
 	}
@@ -82,7 +83,8 @@ func pairProblem(file string, chain []*x509.Certificate) string {
 	if err != nil {
 		return "" // certificates of other programs have other places for it
 	}
-	roots, between := x509.NewCertPool(), x509.NewCertPool()
+	roots := x509.NewCertPool()
+	between := x509.NewCertPool()
 	for _, c := range authorities {
 		roots.AddCert(c)
 	}

@@ -118,7 +118,7 @@ func MachineHosts() []string {
 }
 
 func isHostRune(r rune) bool {
-	return r == '-' || r == '.' || r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z'
+	return r == '-' || r == '.' || r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z')
 }
 
 // AddNode creates a subdirectory with the files for another node and returns its path.

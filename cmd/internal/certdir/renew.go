@@ -18,7 +18,8 @@ func (d *Dir) pairs() ([]Pair, error) {
 	files, err := Files(d.Path)
 	var list []Pair
 	for _, file := range files {
-		dir, owner := filepath.Dir(file), strings.TrimSuffix(filepath.Base(file), ".crt")
+		dir := filepath.Dir(file)
+		owner := strings.TrimSuffix(filepath.Base(file), ".crt")
 		if (owner == certs.NodeOwner || owner == certs.ClientOwner) && exists(filepath.Join(dir, owner+".key")) {
 			list = append(list, Pair{dir, owner})
 		}

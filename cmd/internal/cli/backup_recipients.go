@@ -29,7 +29,7 @@ func (r *RecipientsFlag) AddFlags(c *cobra.Command) {
 // Keys returns the public keys; none if the backup is not to be encrypted.
 func (r *RecipientsFlag) Keys() ([]string, error) {
 	// An unset shell variable must not turn encryption off.
-	if r.given("recipient") && len(r.keys) == 0 || r.given("recipients-file") && len(r.files) == 0 {
+	if (r.given("recipient") && len(r.keys) == 0) || (r.given("recipients-file") && len(r.files) == 0) {
 		return nil, exit.Errorf(exit.Usage, "--recipient or --recipients-file is empty; leave it out for a backup without encryption")
 	}
 	keys := slices.Clone(r.keys)

@@ -118,7 +118,8 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	day, clock := strings.ToLower(parts[1]), strings.ToUpper(strings.ReplaceAll(parts[2], " ", ""))
+	day := strings.ToLower(parts[1])
+	clock := strings.ToUpper(strings.ReplaceAll(parts[2], " ", ""))
 	switch day {
 	case "", "today":
 		day = now.In(in.location).Format(time.DateOnly)

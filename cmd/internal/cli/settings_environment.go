@@ -64,7 +64,7 @@ func MisspelledVariables(c *cobra.Command) (warnings []string) {
 		variable, _, _ := strings.Cut(entry, "=")
 		rest, ours := strings.CutPrefix(strings.ToLower(variable), "ringmaster_")
 		name := strings.ReplaceAll(rest, "_", "-")
-		if _, exists := known[name]; !ours || exists && variable == Variable(name) || serviceVariable.MatchString(variable) {
+		if _, exists := known[name]; !ours || (exists && variable == Variable(name)) || serviceVariable.MatchString(variable) {
 			continue
 		}
 		if near := actors.Nearest(name, names); near != "" {

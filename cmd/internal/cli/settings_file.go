@@ -71,7 +71,7 @@ func readConfigFile(name string) ([]configfile.Setting, []configfile.Problem, er
 }
 
 // isEmpty reports whether a setting has no value, and so leaves the default.
-func isEmpty(s *configfile.Setting) bool { return len(s.Values) == 0 || !s.List && s.Values[0] == "" }
+func isEmpty(s *configfile.Setting) bool { return len(s.Values) == 0 || (!s.List && s.Values[0] == "") }
 
 // setFromFile sets a flag to a setting of a file.
 func setFromFile(f *pflag.Flag, s *configfile.Setting, set func(name, value string) error) error {

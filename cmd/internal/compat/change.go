@@ -52,7 +52,8 @@ func fieldChange(c schema.FieldChange, old, now protoreflect.MessageDescriptor) 
 	out := &change{subject: name, old: was, now: f}
 	switch c.Type {
 	case schema.Renumbered:
-		out.text, out.advice = fmt.Sprintf("%s moves from number %d to %d, so ", name, was.Number(), f.Number()), keepNumber
+		out.text = fmt.Sprintf("%s moves from number %d to %d, so ", name, was.Number(), f.Number())
+		out.advice = keepNumber
 		heir := now.Fields().ByNumber(was.Number())
 		if heir == nil {
 			out.text += "the program does not find its values."
@@ -64,18 +65,22 @@ func fieldChange(c schema.FieldChange, old, now protoreflect.MessageDescriptor) 
 		}
 	case schema.Removed:
 		if f != nil {
-			out.text, out.advice = fmt.Sprintf("%s is removed, and the program reads its values as %s.", name, f.Name()), keepNumber
+			out.text = fmt.Sprintf("%s is removed, and the program reads its values as %s.", name, f.Name())
+			out.advice = keepNumber
 			break
 		}
-		out.class, out.reserved = removed, now.ReservedRanges().Has(was.Number())
-		out.text, out.advice = name+" is removed, so the program no longer reads its values.", reserveAdvice(out.reserved,
+		out.reserved = now.ReservedRanges().Has(was.Number())
+		out.class = removed
+		out.advice = reserveAdvice(out.reserved,
 			int(was.Number()))
+		out.text = name + " is removed, so the program no longer reads its values."
 	case schema.Retyped:
 		out.text = fmt.Sprintf("%s changes from %s to %s, which cannot read all its values.",
 			name, schema.TypeText(was), schema.TypeText(f))
 		out.advice = keepType
 	case schema.Renamed:
-		out.class, out.text = renamed, fmt.Sprintf("%s is now called %s, and keeps its values.", name, f.Name())
+		out.text = fmt.Sprintf("%s is now called %s, and keeps its values.", name, f.Name())
+		out.class = renamed
 		out.advice = "JSON clients and imported files must use the new name. If it is a different field, give it a new number."
 	case schema.ReservedReused:
 		out.text = fmt.Sprintf("%s takes the reserved number %d, and with it the values of an earlier field.", name, f.Number())
@@ -97,7 +102,8 @@ func valueChange(c schema.ValueChange, now protoreflect.EnumDescriptor) *change 
 	out := &change{old: was, now: v}
 	if was == nil {
 		out.subject = nameOf(v)
-		out.text, out.advice = fmt.Sprintf("%s takes the reserved number %d of an earlier value.", out.subject, v.Number()), newNumber
+		out.text = fmt.Sprintf("%s takes the reserved number %d of an earlier value.", out.subject, v.Number())
+		out.advice = newNumber
 		return out
 	}
 	out.subject = nameOf(was)
@@ -110,12 +116,15 @@ func valueChange(c schema.ValueChange, now protoreflect.EnumDescriptor) *change 
 		out.text = fmt.Sprintf("%s moves from number %d to %d, so the program reads it as %s.", out.subject, was.Number(), v.Number(), read)
 		out.advice = "Restore the number, and add new values at the end."
 	case schema.Renamed:
-		out.class, out.text = renamed, fmt.Sprintf("%s is now called %s.", out.subject, v.Name())
+		out.text = fmt.Sprintf("%s is now called %s.", out.subject, v.Name())
+		out.class = renamed
 		out.advice = "JSON clients and imported files must use the new name. If it is a different value, give it a new number."
 	default:
-		out.class, out.reserved = removed, now.ReservedRanges().Has(was.Number())
-		out.text, out.advice = out.subject+" is removed, so the program reads it as an unknown value.", reserveAdvice(out.reserved,
+		out.reserved = now.ReservedRanges().Has(was.Number())
+		out.class = removed
+		out.advice = reserveAdvice(out.reserved,
 			int(was.Number()))
+		out.text = out.subject + " is removed, so the program reads it as an unknown value."
 	}
 	return out
 }

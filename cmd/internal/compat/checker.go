@@ -141,8 +141,9 @@ func (in place) describe(name string) string {
 
 // Actor checks the data of an actor.
 func (c *Checker) Actor(a Actor) []Hit {
-	k, version := c.pairing.kinds[a.Kind], max(a.Row.GetBehaviorVersion(), 1)
-	if k == nil || version > k.now.GetVersion() || k.old != nil && version > k.old.GetVersion() {
+	k := c.pairing.kinds[a.Kind]
+	version := max(a.Row.GetBehaviorVersion(), 1)
+	if k == nil || version > k.now.GetVersion() || (k.old != nil && version > k.old.GetVersion()) {
 		return nil // a third program wrote it
 	}
 	v := &visit{Checker: c, kind: a.Kind}
@@ -246,18 +247,22 @@ func (v *visit) resultOf(k *kindRoles, s *runpb.Step) scanner {
 // Send checks an undelivered send. Each hit is for the receiver, or else for the sender, which gets a
 // message if the send is rejected.
 func (c *Checker) Send(s *messages.Send) (receiver, sender []Hit) {
-	to, from := &visit{Checker: c, kind: s.GetKind()}, &visit{Checker: c, kind: s.GetFromKind()}
+	to := &visit{Checker: c, kind: s.GetKind()}
+	from := &visit{Checker: c, kind: s.GetFromKind()}
 	if k := c.pairing.kinds[to.kind]; k != nil {
-		method, payload := s.GetMethod(), s.GetPayload()
+		method := s.GetMethod()
+		payload := s.GetPayload()
 		if launch := new(runpb.Launch); k.now.GetWorkflow() != nil && method == launchMethod && proto.Unmarshal(payload, launch) == nil {
-			method, payload = startMethod, launch.GetInput()
+			method = startMethod
+			payload = launch.GetInput()
 		}
 		to.scan(k.requests[method], payload, inSend, method)
 		if item := new(runpb.StartItem); k.now.GetWorkflow() != nil && method == startItemMethod && proto.Unmarshal(payload, item) == nil {
 			to.scan(k.taskRequests[item.GetTask()], item.GetRequest(), inSend, item.GetTask())
 		}
 	}
-	if k, rejected := c.pairing.kinds[from.kind], s.GetIfRejected(); k != nil && rejected != nil {
+	k := c.pairing.kinds[from.kind]
+	if rejected := s.GetIfRejected(); k != nil && rejected != nil {
 		from.scan(k.requests[rejected.GetMethod()], rejected.GetPayload(), inSend, s.GetMethod()+", for "+rejected.GetMethod())
 	}
 	return to.hits, from.hits

@@ -67,7 +67,8 @@ func (r *differ) message(old, now protoreflect.MessageDescriptor) *diff {
 		return d
 	}
 	d := &diff{fields: map[protowire.Number]*fieldDiff{}}
-	r.messages[pair], r.fresh = d, append(r.fresh, d)
+	r.messages[pair] = d
+	r.fresh = append(r.fresh, d)
 	if schema.OfEngine(old) && old.FullName() == now.FullName() {
 		return d
 	}
@@ -78,7 +79,8 @@ func (r *differ) message(old, now protoreflect.MessageDescriptor) *diff {
 		case c.Type == schema.Renamed &&
 			(now.Fields().ByName(c.Old.Name()) != nil || !slices.Contains(kept, schema.KeptField{Old: c.Old, New: c.New})):
 		case c.Type == schema.MadeRequired || c.Type == schema.DefaultChanged:
-			d.own, d.implied = append(d.own, described), append(d.implied, impliedChange{c.New.Number(), described})
+			d.own = append(d.own, described)
+			d.implied = append(d.implied, impliedChange{c.New.Number(), described})
 		case c.Old == nil:
 			d.watch(c.New.Number(), described)
 		default:
@@ -143,7 +145,8 @@ func (d *diff) field(number protowire.Number) *fieldDiff {
 // watch adds a change that affects all values of a field number.
 func (d *diff) watch(number protowire.Number, c *change) {
 	f := d.field(number)
-	d.own, f.always = append(d.own, c), append(f.always, c)
+	d.own = append(d.own, c)
+	f.always = append(f.always, c)
 }
 
 func (d *diff) collect(seen map[*diff]bool, all []*change) []*change {

@@ -106,7 +106,7 @@ func Misreads(old, now *schema.Program) (list []Misread) {
 		}
 		for c, uses := range k.uses {
 			_, isValue := c.old.(protoreflect.EnumValueDescriptor)
-			misread := c.old != nil && (c.class == incompatible || c.class == removed && isValue)
+			misread := c.old != nil && (c.class == incompatible || (c.class == removed && isValue))
 			if misread && slices.ContainsFunc(uses, func(u use) bool { return u.stored }) {
 				list = append(list, Misread{kind, c.subject, broken[c.old]})
 			}

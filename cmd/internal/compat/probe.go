@@ -29,7 +29,8 @@ func (p probe) scan(data []byte, depth int, found []*change) []*change {
 	if depth > protowire.DefaultRecursionLimit || p.message.IsPlaceholder() || schema.OfEngine(p.message) {
 		return found
 	}
-	fields, previous := p.message.Fields(), protowire.Number(0)
+	fields := p.message.Fields()
+	previous := protowire.Number(0)
 	for v := range valuesOf(data) {
 		f := fields.ByNumber(v.number)
 		switch {
@@ -54,7 +55,8 @@ func (p probe) scan(data []byte, depth int, found []*change) []*change {
 
 // fits reports whether a field can have written a value.
 func fits(f protoreflect.FieldDescriptor, v value) bool {
-	kind, wire := f.Kind(), wireType(f.Kind())
+	kind := f.Kind()
+	wire := wireType(f.Kind())
 	switch {
 	case v.wire != wire:
 		return f.IsList() && v.wire == protowire.BytesType && wire != protowire.StartGroupType // packed

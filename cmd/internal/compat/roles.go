@@ -56,7 +56,8 @@ func newPairing(old, now *schema.Program) *pairing {
 
 // pair returns the scanner for data that was written as one message, and is read as another.
 func (p *pairing) pair(oldName, newName string) scanner {
-	old, now := p.old.Message(oldName), p.now.Message(newName)
+	old := p.old.Message(oldName)
+	now := p.now.Message(newName)
 	switch {
 	case now == nil:
 		return nil
@@ -86,7 +87,8 @@ func (p *pairing) kind(old, now *messages.KindDescription) *kindRoles {
 	k.state = role(use{"the state", true}, old.GetState(), now.GetState())
 	k.result = role(use{"the run's result", true}, old.GetWorkflow().GetResult(), workflow.GetResult())
 	for _, m := range now.GetMethods() {
-		name, was := m.GetName(), schema.Method(old.GetMethods(), m.GetName())
+		name := m.GetName()
+		was := schema.Method(old.GetMethods(), m.GetName())
 		request := "the request of " + name
 		switch {
 		case workflow == nil:
@@ -101,7 +103,8 @@ func (p *pairing) kind(old, now *messages.KindDescription) *kindRoles {
 		k.replies[name] = role(use{"the reply of " + name, false}, was.GetReply(), m.GetReply())
 	}
 	for _, t := range now.GetTasks() {
-		name, was := t.GetName(), schema.Method(old.GetTasks(), t.GetName())
+		name := t.GetName()
+		was := schema.Method(old.GetTasks(), t.GetName())
 		k.taskRequests[name] = role(use{"the request of task " + name, true}, was.GetRequest(), t.GetRequest())
 		k.taskResult[name] = role(use{"the result of task " + name, workflow != nil}, was.GetReply(), t.GetReply())
 	}

@@ -117,7 +117,8 @@ func (d *decision) kind(old, now *messages.KindDescription) {
 		d.workflowVersion(now, "lacks")
 		return
 	}
-	commands, tasks := addedIn(old.GetMethods(), now.GetMethods()), addedIn(old.GetTasks(), now.GetTasks())
+	commands := addedIn(old.GetMethods(), now.GetMethods())
+	tasks := addedIn(old.GetTasks(), now.GetTasks())
 	if w := now.GetWorkflow(); w != nil {
 		signals := slices.DeleteFunc(commands, func(name string) bool { return !slices.Contains(w.GetSignals(), name) })
 		if len(signals)+len(tasks) > 0 {
@@ -171,7 +172,8 @@ func (d *decision) workflowVersion(now *messages.KindDescription, lacks string) 
 
 // undescribed compares a kind with the versions in the manifest and in the stored runs.
 func (d *decision) undescribed(now *messages.KindDescription) {
-	name, known := now.GetName(), d.Manifest.GetServed()
+	name := now.GetName()
+	known := d.Manifest.GetServed()
 	if len(known) == 0 {
 		known = d.Manifest.GetKinds() // only those with data
 	}

@@ -68,7 +68,8 @@ func (d *dev) writeTries(b *strings.Builder, base string) {
 		return
 	}
 	methods := d.env.Behaviors[0].Methods()
-	kind, key, method, body := d.env.Behaviors[0].Kind(), "alice", methods[0].Name, "{}"
+	kind := d.env.Behaviors[0].Kind()
+	key, method, body := "alice", methods[0].Name, "{}"
 	if i := slices.IndexFunc(methods, func(m *actors.Method) bool { return m.Query }); i >= 0 {
 		method = methods[i].Name // a command may reject the empty request
 	}

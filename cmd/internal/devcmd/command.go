@@ -132,7 +132,8 @@ func (d *dev) run(ctx context.Context) (err error) {
 
 // followWatcher continues where the watcher's previous child stopped. The context ends when the watcher says so.
 func (d *dev) followWatcher(ctx context.Context) context.Context {
-	d.hints.Name, d.hints.Root = d.child.Program, d.child.Commands.Root()
+	d.hints.Name = d.child.Program
+	d.hints.Root = d.child.Commands.Root()
 	if d.Dir == "" {
 		d.Dir = d.child.DataDir()
 	}

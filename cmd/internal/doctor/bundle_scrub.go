@@ -142,7 +142,8 @@ func scrubLocked(locked *apitypes.LockedActors) {
 	}
 	for i := range locked.Oldest {
 		l := &locked.Oldest[i]
-		l.Actor, l.WaitsFor = withoutKey(l.Actor), withoutKey(l.WaitsFor)
+		l.Actor = withoutKey(l.Actor)
+		l.WaitsFor = withoutKey(l.WaitsFor)
 	}
 }
 

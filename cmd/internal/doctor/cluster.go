@@ -50,7 +50,8 @@ var clusterChecks = []check{
 
 func (d *doctor) checkHealth(context.Context) Finding {
 	o := d.Status
-	switch text, fix := strings.Join(o.Reasons, "; "), strings.Join(o.Fixes, "; "); o.Word {
+	text := strings.Join(o.Reasons, "; ")
+	switch fix := strings.Join(o.Fixes, "; "); o.Word {
 	case apitypes.Healthy:
 		return passed("%s", o.Word)
 	case apitypes.Degraded:

@@ -60,7 +60,8 @@ func worst(findings []Finding) Finding {
 			fixes = append(fixes, f.Fix)
 		}
 	}
-	sum.Detail, sum.Fix = strings.Join(details, "; "), strings.Join(fixes, "; ")
+	sum.Detail = strings.Join(details, "; ")
+	sum.Fix = strings.Join(fixes, "; ")
 	return sum
 }
 

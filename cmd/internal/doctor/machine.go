@@ -61,7 +61,8 @@ func (d *doctor) checkMemory(context.Context) Finding {
 	if d.Node != nil {
 		plan = d.Node.MemoryPlan()
 	}
-	budget, available := term.Size(uint64(plan.Budget)), term.Size(uint64(plan.Available))
+	budget := term.Size(uint64(plan.Budget))
+	available := term.Size(uint64(plan.Available))
 	switch {
 	case plan.Available == 0:
 		return skipped("%v", machine.ErrUnsupported)

@@ -292,7 +292,7 @@ func (d *doctor) checkTokens(context.Context) Finding {
 		name = filepath.Join(d.Node.CertsDir, certdir.AccessFile)
 	}
 	f, err := access.ReadFile(name)
-	if name == "" || d.Node.AccessFile == "" && errors.Is(err, fs.ErrNotExist) {
+	if name == "" || (d.Node.AccessFile == "" && errors.Is(err, fs.ErrNotExist)) {
 		return skipped("the node has no access file")
 	}
 	if err != nil {

@@ -49,7 +49,9 @@ func (j *job) openCommands(ctx context.Context, reading rowfile.Options) (*sourc
 		return nil, noCommand(ctx, nodes, o.kind, o.method)
 	}
 	cfg := o.mapping
-	cfg.Request, cfg.Resolver, cfg.Key = request, types.Resolver(), cmp.Or(cfg.Key, keyField(request.Descriptor()), "key")
+	cfg.Request = request
+	cfg.Resolver = types.Resolver()
+	cfg.Key = cmp.Or(cfg.Key, keyField(request.Descriptor()), "key")
 	cfg.Nulls, cfg.Legacy = reading.Nulls, reading.Legacy
 	c := &commands{kind: o.kind, method: o.method}
 	c.mapper, err = rowfile.NewMapper(cfg)

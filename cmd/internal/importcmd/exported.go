@@ -92,7 +92,8 @@ func (e *exported) nextState() (importer.Row, error) {
 	row := importer.Row{Line: read.Line, Problem: read.Problem, Bytes: sizeOf(read), WriteBad: badWriter(e.file, read)}
 	if row.Problem == "" {
 		actor, err := e.table.Parse(read.Cells)
-		row.Actor, row.Problem = actors.ActorID{Kind: actor.Kind, Key: actor.Key}, problemOf(err)
+		row.Actor = actors.ActorID{Kind: actor.Kind, Key: actor.Key}
+		row.Problem = problemOf(err)
 		e.storer.prepare(&row, actor, nil)
 	}
 	return row, nil
@@ -137,7 +138,7 @@ func (e *exported) readEntries(row *importer.Row, want int, lines *spool) error 
 		}
 		a := l.parsed.Actor
 		isEntry := l.parsed.Entry != nil && a.Kind == row.Actor.Kind && a.Key == row.Actor.Key
-		if err != nil || !isEntry && (l.Problem == "" || count >= want) {
+		if err != nil || (!isEntry && (l.Problem == "" || count >= want)) {
 			if count != want && row.Problem == "" {
 				row.Problem = fmt.Sprintf(`the actor has "entries":%d, but the number of its entry lines is %d; is the file complete?`,
 					want, count)

@@ -145,7 +145,8 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 		if i <= 0 || o.mapping.Fields[pair[:i]] != "" {
 			return exit.Errorf(exit.Usage, "--map %q: use COLUMN=FIELD, once for each column", pair)
 		}
-		o.mapping.Fields[pair[:i]], words = pair[i+1:], append(words, "--map", pair)
+		o.mapping.Fields[pair[:i]] = pair[i+1:]
+		words = append(words, "--map", pair)
 	}
 	for _, name := range o.mapping.Ignore {
 		words = append(words, "--ignore", name)

@@ -47,7 +47,8 @@ func (in *input) ahead(ctx context.Context) io.Reader {
 // rows returns the reader for the import itself. For a stream, call it only once.
 func (in *input) rows(ctx context.Context) io.Reader {
 	from := io.MultiReader(bytes.NewReader(in.sample), in.stream)
-	in.sample, in.read = nil, new(atomic.Int64)
+	in.sample = nil
+	in.read = new(atomic.Int64)
 	if in.section != nil {
 		from = io.NewSectionReader(in.section, 0, in.size)
 	}
@@ -60,7 +61,8 @@ func (in *input) takeSample(ctx context.Context) {
 		data []byte
 		err  error
 	}
-	stream, chunks := in.stream, make(chan chunk, 1)
+	stream := in.stream
+	chunks := make(chan chunk, 1)
 	in.sampleEnd = errSampleEnds
 	patience, canceled := context.WithTimeout(ctx, sampleWait)
 	defer canceled()

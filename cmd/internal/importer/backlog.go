@@ -23,7 +23,8 @@ type backlog struct {
 func (b *backlog) full() bool { return len(b.tasks) >= backlogRows || b.bytes >= backlogBytes }
 
 func (b *backlog) add(t *task) {
-	b.tasks, b.bytes = append(b.tasks, t), b.bytes+t.Bytes
+	b.tasks = append(b.tasks, t)
+	b.bytes += t.Bytes
 	t.settled = t.settled || t.Problem != ""
 	if t.settled {
 		return
@@ -54,7 +55,8 @@ func (b *backlog) putBack(t *task) { b.waited = append(b.waited, t) }
 func (b *backlog) settle(t *task) {
 	t.settled = true
 	if t.next != nil {
-		b.waited, t.next = append(b.waited, t.next), nil
+		b.waited = append(b.waited, t.next)
+		t.next = nil
 	} else {
 		delete(b.newest, t.Actor)
 	}

@@ -246,7 +246,7 @@ func testCancels(t *testing.T, j *job) {
 			cfg.Cluster = intercepted{j.client, func(_ *messages.Call, r *messages.Reply) *messages.Reply { cancel(); return r }}
 		})
 		cancel()
-		if len(unknown) > 0 || err != nil && !errors.Is(err, context.Canceled) {
+		if len(unknown) > 0 || (err != nil && !errors.Is(err, context.Canceled)) {
 			t.Fatalf("a canceled import left %v unknown: %v", unknown, err)
 		}
 	}

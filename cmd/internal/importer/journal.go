@@ -67,7 +67,8 @@ func OpenJournal(dir, target, clusterID string) (_ *Journal, err error) {
 	}
 	j.State, err = read(j.Path)
 	if errors.Is(err, fs.ErrNotExist) {
-		j.State.Owner, err = rand.Uint32(), nil
+		j.State.Owner = rand.Uint32()
+		err = nil
 	}
 	if err == nil {
 		err = j.dropUncommittedBadRows()
@@ -184,7 +185,8 @@ func (j *Journal) BadRows(header []byte) (io.Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.badFile, j.bad = f, bufio.NewWriter(f)
+	j.badFile = f
+	j.bad = bufio.NewWriter(f)
 	_, err = f.Seek(0, io.SeekEnd)
 	return j.bad, err
 }

@@ -72,7 +72,8 @@ func (r *run) loop(ctx context.Context) error {
 		case r.stop != nil && r.inFlight == 0:
 			return r.stop
 		}
-		batches, canceled := r.batches, ctx.Done()
+		batches := r.batches
+		canceled := ctx.Done()
 		if r.stop != nil {
 			canceled = nil
 		}
@@ -162,7 +163,8 @@ func (r *run) prepare() (attempts []attempt) {
 		if attempts == nil {
 			attempts = make([]attempt, 0, r.cfg.Concurrency-r.inFlight)
 		}
-		attempts, r.inFlight = append(attempts, attempt{task: t}), r.inFlight+1
+		attempts = append(attempts, attempt{task: t})
+		r.inFlight++
 	}
 	if len(attempts) == 0 || r.cfg.DryRun {
 		return attempts
@@ -212,7 +214,8 @@ func (r *run) finish() error {
 	case r.cfg.Journal.State.BadBytes > 0:
 		p.BadFile = r.cfg.BadFile()
 	}
-	p.Finished, r.ledger.dirty = r.cfg.Now(), true
+	p.Finished = r.cfg.Now()
+	r.ledger.dirty = true
 	return r.ledger.commit()
 }
 

@@ -50,7 +50,9 @@ func (s *sender) rotate(now time.Time) bool {
 		return false
 	}
 	_, partitions := s.cluster.Cluster()
-	s.session, s.began, s.windows = make([]byte, wire.SessionBytes), now, make([]protocol.Window[*attempt], partitions+1)
+	s.session = make([]byte, wire.SessionBytes)
+	s.began = now
+	s.windows = make([]protocol.Window[*attempt], partitions+1)
 	_, _ = rand.Read(s.session) // it never fails: see crypto/rand
 	return true
 }

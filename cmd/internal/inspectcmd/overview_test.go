@@ -269,7 +269,8 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 		return func(v *apitypes.Status) {
 			for i := range v.Members {
 				if m := &v.Members[i]; m.Name == name {
-					m.Standing, m.StandingReason, m.StandingSince = standing, reason, time.Now().Add(-2*time.Minute)
+					m.Standing, m.StandingReason = standing, reason
+					m.StandingSince = time.Now().Add(-2 * time.Minute)
 					m.Masters, m.Copies = 1, 31
 				}
 			}

@@ -74,7 +74,7 @@ func (p *probeConfig) useListenAddress(getenv func(string) (string, bool)) {
 	if err != nil {
 		return
 	}
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+	if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 		host = "localhost"
 	}
 	p.addrs = []string{net.JoinHostPort(host, port)}

@@ -115,7 +115,7 @@ func showPartitions(ctx context.Context, c *nodeapi.Client, only int, problems b
 		return nil, err
 	}
 	list := slices.DeleteFunc(o.Partitions, func(p operator.Partition) bool {
-		return only >= 0 && p.ID != uint64(only) || problems && p.State == operator.StateOK
+		return (only >= 0 && p.ID != uint64(only)) || (problems && p.State == operator.StateOK)
 	})
 	if only >= 0 && len(list) == 0 && !problems {
 		return nil, exit.Errorf(exit.NotFound, "no partition %d; valid numbers are 0 to %d", only, o.PartitionCount)

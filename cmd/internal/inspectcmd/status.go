@@ -196,7 +196,7 @@ func (o *overview) tasksText(p *term.Page) {
 func (o *overview) handlersText(p *term.Page) {
 	var slow []string
 	for _, h := range o.Handlers[:min(3, len(o.Handlers))] {
-		if h.MeanMillis >= slowHandlerMillis || o.Workers.Waiting > 0 && h.MeanMillis >= 0.1 {
+		if h.MeanMillis >= slowHandlerMillis || (o.Workers.Waiting > 0 && h.MeanMillis >= 0.1) {
 			slow = append(slow, fmt.Sprintf("%s.%s (%.1f ms)", h.Kind, h.Method, h.MeanMillis))
 		}
 	}

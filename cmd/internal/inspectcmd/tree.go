@@ -164,7 +164,8 @@ func replicaTree(name string, p *apitypes.PartitionStatus, s *apitypes.Supervise
 			At: time.Now().Add(-time.Duration(t.AgoMillis) * time.Millisecond),
 		}
 		if t.Quarantined > 0 {
-			child.Directive, child.Note = "quarantine", fmt.Sprintf("%s quarantined", term.Quantity(int(t.Quarantined), "request"))
+			child.Directive = "quarantine"
+			child.Note = fmt.Sprintf("%s quarantined", term.Quantity(int(t.Quarantined), "request"))
 		}
 		if t.RestsMillis > 0 {
 			child.State = "backing off for " + term.Millis(t.RestsMillis)

@@ -43,7 +43,8 @@ func TestCommandAfterBrokenConnectionMayHaveRun(t *testing.T) {
 		t.Cleanup(s.Close)
 		return strings.TrimPrefix(s.URL, "http://")
 	}
-	dies, unavailable := node(0, ""), node(503, `{"code":"unavailable","message":"it did not run"}`)
+	dies := node(0, "")
+	unavailable := node(503, `{"code":"unavailable","message":"it did not run"}`)
 	for _, test := range []struct {
 		addrs []string
 		want  int

@@ -41,7 +41,8 @@ func (r RunReader) NewestSteps(ctx context.Context, run RunRef, before uint32, l
 			all, pages = nil, 0
 			continue
 		default:
-			all.Steps, all.Offset = append(p.Steps, all.Steps...), p.Offset
+			all.Steps = append(p.Steps, all.Steps...)
+			all.Offset = p.Offset
 		}
 		if all.Offset == 0 || len(all.Steps) >= limit || pages == stepPagesMax {
 			return all, nil

@@ -34,7 +34,8 @@ const tokenVariable = "RINGMASTER_TOKEN"
 
 // Token returns the bearer token; "" if there is none.
 func (r *Remote) Token() (string, error) {
-	text, from := os.Getenv(tokenVariable), tokenVariable
+	text := os.Getenv(tokenVariable)
+	from := tokenVariable
 	if r.TokenFile != "" {
 		file, err := files.ReadText(r.TokenFile)
 		if err != nil {
@@ -113,7 +114,7 @@ func (r *Remote) DashboardURL(ctx context.Context) (string, error) {
 func IsLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
+	return err == nil && (host == "localhost" || (ip != nil && ip.IsLoopback()))
 }
 
 // FriendlyAddr writes localhost for the loopback address.

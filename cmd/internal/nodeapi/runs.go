@@ -84,7 +84,7 @@ func (r RunReader) Each(ctx context.Context, q RunQuery, visit func(*RunPage) er
 			return err
 		}
 		seen, after = seen+len(page.Runs), page.Next
-		if err := visit(&page); err != nil || after == "" || q.Limit > 0 && seen >= q.Limit {
+		if err := visit(&page); err != nil || after == "" || (q.Limit > 0 && seen >= q.Limit) {
 			return err
 		}
 	}
@@ -94,7 +94,8 @@ func (r RunReader) Each(ctx context.Context, q RunQuery, visit func(*RunPage) er
 func (r RunReader) List(ctx context.Context, q RunQuery) (*RunPage, error) {
 	all := &RunPage{Kind: q.Kind, Runs: []*RunInfo{}}
 	return all, r.Each(ctx, q, func(p *RunPage) error {
-		all.Runs, all.Next = append(all.Runs, p.Runs...), p.Next
+		all.Runs = append(all.Runs, p.Runs...)
+		all.Next = p.Next
 		return nil
 	})
 }

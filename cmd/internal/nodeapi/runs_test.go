@@ -54,7 +54,8 @@ func TestTimelineHasThePagesOfOneRound(t *testing.T) {
 	requests := 0
 	r := readerOf(t, func(number func(string) int) string {
 		requests++
-		round, offset := min(requests, 2), number("offset")
+		round := min(requests, 2)
+		offset := number("offset")
 		return fmt.Sprintf(`{"info":{"round":"%d"},"steps":[{"name":"%[1]d.%d"}],"nextOffset":%d}`, round, offset, (offset+1)%3)
 	})
 	got, err := r.Timeline(t.Context(), RunRef{"k", "a"})

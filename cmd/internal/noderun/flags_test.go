@@ -17,9 +17,11 @@ func TestFlagsHaveTheDefaultsOfConfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flags, config := reflect.ValueOf(s.Config), reflect.ValueOf(defaults)
+	flags := reflect.ValueOf(s.Config)
+	config := reflect.ValueOf(defaults)
 	for i := range flags.NumField() {
-		got, want := flags.Field(i), config.Field(i)
+		got := flags.Field(i)
+		want := config.Field(i)
 		// The parts of a node apply the defaults of their limits themselves.
 		if !got.IsZero() && got.Kind() != reflect.Struct && !got.Equal(want) {
 			t.Errorf("%s: the flag's default is %v, but that of Config is %v", flags.Type().Field(i).Name, got, want)

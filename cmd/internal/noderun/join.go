@@ -52,7 +52,8 @@ func (s *Settings) join(ctx context.Context, t *term.Terminal) error {
 	if s.CertsDir != "" {
 		t.Say("--certs-dir is ignored: with --join-token, the certificates are in %s", o.Dir)
 	}
-	s.CertsDir, s.Name, s.Join = o.Dir, joined.Name, append(s.Join, joined.Join...)
+	s.CertsDir, s.Name = o.Dir, joined.Name
+	s.Join = append(s.Join, joined.Join...)
 	if s.choosesPorts() {
 		return nil
 	}

@@ -84,7 +84,8 @@ func (s *systemdService) run(ctx context.Context, n *cluster.Node) {
 	}
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	began, announced, last := time.Now(), false, ""
+	began := time.Now()
+	announced, last := false, ""
 	for {
 		reasons, err := n.Unready(ctx)
 		if ctx.Err() != nil {

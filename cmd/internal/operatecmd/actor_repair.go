@@ -131,7 +131,8 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 	size := 0
 	finishOldest := func() {
 		oldest := running[0]
-		running, size, err = running[1:], size-oldest.bytes, cmp.Or(err, p.record(<-oldest.done))
+		err = cmp.Or(err, p.record(<-oldest.done))
+		running, size = running[1:], size-oldest.bytes
 	}
 	for job, listErr := range jobs {
 		for len(running) >= repairsMax || size > repairBytesMax {
@@ -142,7 +143,8 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 			break
 		}
 		done := make(chan repaired, 1)
-		running, size = append(running, started{job.bytes, done}), size+job.bytes
+		running = append(running, started{job.bytes, done})
+		size += job.bytes
 		go func() { done <- job.run() }()
 	}
 	for len(running) > 0 {
@@ -158,7 +160,8 @@ func (p *repair) record(r repaired) error {
 		if endsRepair(r.err) {
 			return fmt.Errorf("%s/%s: %w", id.Kind, term.Printable(id.Key), r.err)
 		}
-		r.action, r.detail = failed, term.Printable(r.err.Error())
+		r.action = failed
+		r.detail = term.Printable(r.err.Error())
 	}
 	p.counts[r.action]++
 	if p.putBack != nil && (r.action == replaced || r.action == created || r.action == deleted) {

@@ -68,7 +68,8 @@ func askArchiving(ctx context.Context, nodes *nodeapi.Client) (*archiving, error
 
 // await waits for a limited time until the archive has all turns that were acknowledged before the request.
 func (a *archiving) await(ctx context.Context, env *cli.Env, nodes *nodeapi.Client) (err error) {
-	now, interval := a.now, a.Schedule.LogEvery()
+	now := a.now
+	interval := a.Schedule.LogEvery()
 	env.Say("waiting for the archive, which is written every %s", term.ShortDuration(interval.String()))
 	deadline := time.Now().Add(interval + nodes.Remote.Timeout)
 	for err == nil && a.Archive != nil && a.Archive.RecoveryPoint.Before(now) && time.Now().Before(deadline) {

@@ -150,7 +150,8 @@ func (p *repair) printSkipped(ctx context.Context, noun string, parts []pointint
 	lines := []string{head}
 	for _, c := range changes {
 		notes := p.upgrade(ctx, &c.From, &c.To)
-		types, actor := p.types[c.To.Kind], c.To.ID().String()
+		types := p.types[c.To.Kind]
+		actor := c.To.ID().String()
 		differences := types.Differences(c)
 		for i := range line.Turns {
 			if line.Turns[i].Actor == actor {

@@ -258,7 +258,7 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 	listed := func(yield func(string, error) bool) {
 		for a, err := range actors.List(ctx, p.cluster, r.id.Kind, r.id.Key) {
 			// The actor itself comes before others with its key as prefix.
-			if err == nil && r.id.Key != "" && a.GetKey() != r.id.Key || !yield(a.GetKey(), err) {
+			if (err == nil && r.id.Key != "" && a.GetKey() != r.id.Key) || !yield(a.GetKey(), err) {
 				return
 			}
 		}
@@ -278,7 +278,7 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 func (r *actorRestore) merge(data *actordata.KindCopy, keys iter.Seq2[string, error]) iter.Seq2[actordata.CopiedActor, error] {
 	return func(yieldAny func(actordata.CopiedActor, error) bool) {
 		yield := func(a actordata.CopiedActor, err error) bool {
-			return err == nil && !r.names(a.ID()) || yieldAny(a, err)
+			return (err == nil && !r.names(a.ID())) || yieldAny(a, err)
 		}
 		next, stop := iter.Pull2(data.Actors())
 		defer stop()
@@ -335,7 +335,8 @@ func (r *actorRestore) overwrite(ctx context.Context, p *repair, a actordata.Cop
 	if r.id.Key != "" {
 		// After an error, the actor does not exist, or Put reports the error too.
 		if stored, err := p.cluster.ReadActor(ctx, r.id); err == nil {
-			now.Version, now.State = stored.GetBehaviorVersion(), stored.GetState()
+			now.Version = stored.GetBehaviorVersion()
+			now.State = stored.GetState()
 		}
 	}
 	result, err := actordata.Put(ctx, p.cluster, a.Actor, a.Buckets, p.options)

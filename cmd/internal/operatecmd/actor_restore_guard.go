@@ -240,7 +240,8 @@ func (g *restoreGuard) restoredOf(transactions []*pointintime.Transaction) (map[
 			}
 		}
 	}
-	saved, newest := g.data.Lookup(), g.whole.newest.Lookup()
+	saved := g.data.Lookup()
+	newest := g.whole.newest.Lookup()
 	defer saved.Close()
 	defer newest.Close()
 	differs := false
@@ -255,7 +256,7 @@ func (g *restoreGuard) restoredOf(transactions []*pointintime.Transaction) (map[
 			return nil, err
 		}
 		restored[id] = (to.Exists || r.deleteNew) && (r.includeErased || !r.wasErased(id))
-		differs = differs || restored[id] && change.Outcome != actordata.Unchanged
+		differs = differs || (restored[id] && change.Outcome != actordata.Unchanged)
 	}
 	if !differs {
 		clear(restored)

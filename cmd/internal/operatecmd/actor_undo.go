@@ -164,7 +164,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 		err := p.runJobs(u.jobs(ctx, p, found, changes))
 		return cmp.Or(err, found.splits.report(p))
 	})
-	if p.counts[created] > 0 || u.turns.overwrite && p.counts[replaced] > 0 {
+	if p.counts[created] > 0 || (u.turns.overwrite && p.counts[replaced] > 0) {
 		p.warnOfErasures(ctx, found.end, "run the same command again, which names the erased ones")
 	}
 	return cmp.Or(err, u.advise(p, found))
@@ -293,7 +293,7 @@ func (u *actorUndo) advise(p *repair, found *selectedTurns) error {
 	}
 	choice := "see 'ringmaster actor history KIND/KEY --diff'; --overwrite puts back a kind or one actor without those changes"
 	why := "with later changes"
-	if len(found.plan.members) > 0 || u.guarded && u.turns.overwrite {
+	if len(found.plan.members) > 0 || (u.guarded && u.turns.overwrite) {
 		why = "in whole or in part"
 		choice = "correct what they keep with your own commands; --overwrite discards later changes, but no part of a transaction"
 	}

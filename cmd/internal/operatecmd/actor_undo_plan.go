@@ -182,7 +182,8 @@ func (plan *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive
 // take takes a turn, and reports whether it precedes the history of an included actor. A selected transaction may have
 // turns from just before the period.
 func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (precedes bool) {
-	s, part := plan.selection, t.Part()
+	s := plan.selection
+	part := t.Part()
 	inSelected := t.Transaction != nil && plan.selected[t.Transaction.ID]
 	if inSelected && !s.selects(part) {
 		joined(t.Turn)
@@ -206,7 +207,7 @@ func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (pre
 	c := &change{
 		Part: part, transaction: t.Transaction, actor: a, position: position,
 		id: fmt.Sprintf("%d.%d", a.entry, a.inEntry), undoes: protocol.UndoneBy(t.Turn),
-		selected: inSelected || s.selects(part) || s.repair != "" && part.Repair == s.repair,
+		selected: inSelected || s.selects(part) || (s.repair != "" && part.Repair == s.repair),
 	}
 	if t.GetErasure() != nil {
 		a.erasure = c
@@ -246,9 +247,10 @@ func (plan *undoPlan) check(step *undoStep) string {
 	if step.checked {
 		return step.obstacle
 	}
-	step.checked, step.obstacle = true, plan.ownObstacle(step)
+	step.obstacle = plan.ownObstacle(step)
+	step.checked = true
 	for _, c := range step.changes {
-		if step.obstacle == "" && c.next != nil && (!c.next.step.selected && !plan.selection.overwrite || plan.check(c.next.step) != "") {
+		if step.obstacle == "" && c.next != nil && ((!c.next.step.selected && !plan.selection.overwrite) || plan.check(c.next.step) != "") {
 			step.obstacle = c.next.staysText()
 		}
 	}

@@ -75,7 +75,8 @@ func (plan *undoPlan) undoStep(ctx context.Context, p *repair, step *undoStep) e
 	}
 	step.done = true
 	for _, c := range step.changes {
-		c.actor.first, c.actor.last = cmp.Or(c.actor.first, c), c
+		c.actor.first = cmp.Or(c.actor.first, c)
+		c.actor.last = c
 	}
 	switch tx := step.changes[0].transaction; {
 	case tx == nil:

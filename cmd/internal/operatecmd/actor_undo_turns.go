@@ -208,7 +208,8 @@ func (s *turnSelection) awaitArchive(ctx context.Context, nodes *nodeapi.Client)
 
 // checkCovered returns an error if the archive lacks a part of the period.
 func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time) error {
-	switch earliest, latest := archive.Earliest(), archive.Latest(); {
+	earliest := archive.Earliest()
+	switch latest := archive.Latest(); {
 	case s.since.Time.Before(earliest) && s.repair != "":
 		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on, which is after repair %s",
 			clockText(earliest), s.repair)
@@ -257,7 +258,8 @@ func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive
 // replayWith replays the archive from a backup before the period up to its end. The caller closes the result.
 func (s *turnSelection) replayWith(ctx context.Context, archive *pointintime.Archive, cfg pointintime.Config) (*pointintime.State, error) {
 	progress := s.env.Progress()
-	cfg.At, cfg.Since = archive.Latest(), s.since.Time
+	cfg.At = archive.Latest()
+	cfg.Since = s.since.Time
 	cfg.Progress = func(_ uint64, at time.Time) { progress.Update("read the archive up to " + clockText(at)) }
 	state, err := archive.Replay(ctx, cfg)
 	progress.Clear()

@@ -186,7 +186,8 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 		v.Kinds = append(v.Kinds, backupKind{k.GetKind(), k.GetVersion()})
 	}
 	for _, f := range m.GetFiles() {
-		v.Rows, v.Bytes = v.Rows+f.GetRows(), v.Bytes+f.GetBytes()
+		v.Rows += f.GetRows()
+		v.Bytes += f.GetBytes()
 		v.Files = append(v.Files, backupFile{
 			f.GetPartition(), f.GetName(), f.GetNode(), f.GetRows(), f.GetBytes(), f.GetIndex(), fmt.Sprintf("%x", f.GetSha256()),
 		})

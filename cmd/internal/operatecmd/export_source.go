@@ -63,7 +63,7 @@ func checkSkipped(env *cli.Env, m *messages.BackupManifest, id actors.ActorID, p
 	at := slices.IndexFunc(m.GetSkipped(), func(name string) bool {
 		kind, key, _ := strings.Cut(name, "/")
 		isRange := strings.Contains(kind, " ")
-		return isRange || kind == id.Kind && (id.Key == "" || key == id.Key)
+		return isRange || (kind == id.Kind && (id.Key == "" || key == id.Key))
 	})
 	switch {
 	case at < 0:

@@ -29,7 +29,8 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 	if format != "csv" {
 		return w.each(ctx, data, func(a actordata.CopiedActor) error { return w.writeLines(ctx, out, a) })
 	}
-	header, rows := w.types.CSVHeader(), csv.NewWriter(out)
+	header := w.types.CSVHeader()
+	rows := csv.NewWriter(out)
 	table, err := w.types.CSV(header)
 	if err != nil {
 		return err

@@ -99,7 +99,7 @@ func (mc *memberCommand) run(ctx context.Context, node string) error {
 	if err := mc.out.Check(); err != nil {
 		return err
 	}
-	if mc.timeLimit < 0 || mc.timeLimit > 0 && !mc.wait {
+	if mc.timeLimit < 0 || (mc.timeLimit > 0 && !mc.wait) {
 		return exit.Errorf(exit.Usage, "--wait-timeout %v needs --wait and must not be negative", mc.timeLimit)
 	}
 	c, err := mc.remote.NewClient()
@@ -122,7 +122,8 @@ func (mc *memberCommand) run(ctx context.Context, node string) error {
 		if err := mc.await(ctx, c, &view); err != nil {
 			return err
 		}
-		result.Done, result.WaitedS = true, time.Since(begin).Seconds()
+		result.Done = true
+		result.WaitedS = time.Since(begin).Seconds()
 		result.Message = mc.done(result)
 	}
 	return mc.env.Print(&mc.out, result, func(p *term.Page) {
@@ -148,7 +149,8 @@ func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api
 	}
 	ticker := time.NewTicker(waitInterval)
 	defer ticker.Stop()
-	reported, seen := "", time.Now()
+	reported := ""
+	seen := time.Now()
 	for {
 		text, done, err := mc.progress(ctx, c, view)
 		if done {
@@ -157,7 +159,7 @@ func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api
 		switch {
 		case err == nil:
 			seen = time.Now()
-		case errors.Is(err, errReverted) || ctx.Err() == nil && time.Since(seen) > waitSilenceMax:
+		case errors.Is(err, errReverted) || (ctx.Err() == nil && time.Since(seen) > waitSilenceMax):
 			return err
 		}
 		if done {
@@ -194,7 +196,7 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 	}
 	c.AddMembers(&status, member)
 	// Former nodes may have had the same name. Old versions return no ID.
-	is := func(name, id string) bool { return id == view.NodeID || view.NodeID == "" && name == member }
+	is := func(name, id string) bool { return id == view.NodeID || (view.NodeID == "" && name == member) }
 	at := slices.IndexFunc(status.Members, func(m apitypes.MemberStatus) bool {
 		return is(m.Name, m.NodeID) && m.Standing != apitypes.StandingFormer
 	})

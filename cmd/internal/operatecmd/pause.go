@@ -102,7 +102,8 @@ func awaitEpoch(ctx context.Context, client *nodeapi.Client, epoch uint64, timeo
 		for i := range first.Members {
 			m := &first.Members[i]
 			if v := views[m.NodeID]; m.State != "left" && m.Standing != apitypes.StandingFormer && (v == nil || v.Epoch < epoch) {
-				behind, answers = append(behind, m.Name), answers || v != nil
+				behind = append(behind, m.Name)
+				answers = answers || v != nil
 			}
 		}
 		if len(behind) == 0 {

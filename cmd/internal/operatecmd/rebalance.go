@@ -191,7 +191,8 @@ func (p *plan) routes(out *term.Page) {
 
 // moveText describes which nodes lose and get a replica.
 func moveText(m *apitypes.MoveView) string {
-	from, to := strings.Join(m.Removed, " "), strings.Join(m.Added, " ")
+	from := strings.Join(m.Removed, " ")
+	to := strings.Join(m.Added, " ")
 	switch {
 	case from == "" && to == "":
 		return "new master only"
@@ -345,7 +346,8 @@ func rebalanceText(p *term.Page, r *apitypes.RebalanceView) {
 		m := &r.Moves[i]
 		row := []string{strconv.FormatUint(m.Partition, 10), moveText(m), "", "", cmp.Or(m.Step, "queued")}
 		if !m.Since.IsZero() {
-			row[2], row[3] = strconv.Itoa(m.Percent), term.Ago(m.Since)
+			row[2] = strconv.Itoa(m.Percent)
+			row[3] = term.Ago(m.Since)
 		}
 		if p.Wide {
 			row = append(row, strings.Join(m.From, " "), strings.Join(m.To, " "), m.Reason)

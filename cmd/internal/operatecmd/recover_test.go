@@ -24,7 +24,8 @@ func TestLostNodesWithOtherReplicasStayListed(t *testing.T) {
 	for _, id := range []string{"x", "y", "z"} {
 		p.Lost = append(p.Lost, operator.LostNode{ID: id, Name: "node-" + id})
 	}
-	if got, want := stillListed(p), []string{"node-y", "node-z"}; !slices.Equal(got, want) {
+	want := []string{"node-y", "node-z"}
+	if got := stillListed(p); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -111,7 +111,8 @@ the backup.`,
 
 // await returns the outcome of the first attempt with at least the given number.
 func await(ctx context.Context, env *cli.Env, client *nodeapi.Client, number uint64) (*backups.Backup, error) {
-	answered, phase := time.Now(), ""
+	answered := time.Now()
+	phase := ""
 	for {
 		view, err := nodeapi.Get[backups.View](ctx, client, backups.Path)
 		switch {

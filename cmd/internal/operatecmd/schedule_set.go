@@ -147,7 +147,8 @@ func andArchive(s *backups.Schedule) string {
 // apply changes what the flags name.
 func (f *setFlags) apply(s *backups.Schedule) error {
 	if f.given("every") {
-		s.EveryMillis, s.Cron, s.Zone = f.every.Milliseconds(), "", ""
+		s.EveryMillis = f.every.Milliseconds()
+		s.Cron, s.Zone = "", ""
 	}
 	if f.given("cron") {
 		s.Cron, s.EveryMillis = f.cron, 0
@@ -159,7 +160,8 @@ func (f *setFlags) apply(s *backups.Schedule) error {
 		s.Zone = f.zone
 	}
 	if f.given("keep") || f.given("max-age") {
-		s.Keep, s.MaxAgeMillis = f.keep, f.maxAge.Milliseconds()
+		s.Keep = f.keep
+		s.MaxAgeMillis = f.maxAge.Milliseconds()
 	}
 	if f.given("rate") {
 		s.Rate = f.rate

@@ -17,7 +17,8 @@ const backupsShown = 10
 // scheduleText describes a schedule and its next run.
 func scheduleText(p *term.Page, v *backups.View) {
 	s := v.Schedule
-	when, encryption := "every "+duration(s.Every()), "none"
+	when := "every " + duration(s.Every())
+	encryption := "none"
 	if s.Cron != "" {
 		when = fmt.Sprintf("%s (%s)", s.Cron, s.Zone)
 	}

@@ -34,7 +34,8 @@ func checkReplaced(dir string, tree *Tree, contents map[string][]byte) (notes []
 		if err != nil {
 			continue // it is new, or writing it reports the error
 		}
-		old, shown := schema.ParseCode(text), Shown(name)
+		old := schema.ParseCode(text)
+		shown := Shown(name)
 		if after[name] != nil {
 			if len(text) > 0 && !bytes.Contains(text, []byte("Code generated ")) {
 				return nil, exit.Errorf(exit.Usage, "%s was not generated and would be overwritten; rename it", shown)

@@ -137,7 +137,8 @@ func (t *Tree) scan() error {
 	if err != nil {
 		return err
 	}
-	t.buf, t.enclosing = mergeBufFiles(inside), mergeBufFiles(append(above, inside...))
+	t.buf = mergeBufFiles(inside)
+	t.enclosing = mergeBufFiles(append(above, inside...))
 	if discover {
 		t.roots = append(slices.Sorted(maps.Keys(t.buf.modules)), t.roots...)
 		t.importOnly = append(t.importOnly, t.buf.excluded...)
@@ -173,7 +174,7 @@ func (t *Tree) choose(paths []string) ([]*file, error) {
 			}
 		}
 		for _, location := range locations {
-			if isOptions(location) || info.IsDir() && filepath.Ext(location) != ".proto" {
+			if isOptions(location) || (info.IsDir() && filepath.Ext(location) != ".proto") {
 				continue
 			}
 			if t.rootOf(location) == "" {

@@ -179,12 +179,14 @@ func (b *bufConfigs) moduleOf(location string) string {
 
 // goPackage returns the go_package that managed mode gives a file; empty if it gives none.
 func (b *bufConfigs) goPackage(f *file) (goPackage string) {
-	dir, managedFrom := b.moduleOf(f.path), innermost(slices.Collect(maps.Keys(b.managed)), f.path)
-	module, name := b.modules[dir], cmp.Or(relative(dir, f.path), f.nameInRoot, relative(managedFrom, f.path))
+	dir := b.moduleOf(f.path)
+	managedFrom := innermost(slices.Collect(maps.Keys(b.managed)), f.path)
+	module := b.modules[dir]
+	name := cmp.Or(relative(dir, f.path), f.nameInRoot, relative(managedFrom, f.path))
 	for _, rule := range b.managed[managedFrom] {
 		option := strings.ToLower(rule.FileOption)
 		switch {
-		case rule.FieldOption != "" || rule.Field != "" || rule.Module != "" && rule.Module != module:
+		case rule.FieldOption != "" || rule.Field != "" || (rule.Module != "" && rule.Module != module):
 		case rule.Path != "" && !isBelow(rule.Path, name):
 		case rule.disables && slices.Contains([]string{"", goPackageOption, prefixOption}, option):
 			return ""

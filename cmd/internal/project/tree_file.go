@@ -61,7 +61,7 @@ func (t *Tree) file(location string) (*file, error) {
 	t.read[location] = f
 	root := t.rootOf(location)
 	f.nameInRoot = relative(root, location)
-	f.vendored = root == "" && t.enclosing.moduleOf(location) == "" || vendoredPath.MatchString(relative(t.cfg.Dir, location)) ||
+	f.vendored = (root == "" && t.enclosing.moduleOf(location) == "") || vendoredPath.MatchString(relative(t.cfg.Dir, location)) ||
 		slices.ContainsFunc(t.importOnly, func(dir string) bool { return isBelow(dir, location) })
 
 	tolerant := reporter.NewReporter(func(reporter.ErrorWithPos) error { return nil }, nil)
@@ -78,7 +78,8 @@ func (t *Tree) file(location string) (*file, error) {
 			f.imports = append(f.imports, importStatement{d.Name.AsString(), tree.NodeInfo(d.Name).Start()})
 		case *ast.OptionNode:
 			if value, ok := d.Val.(ast.StringValueNode); ok && tree.NodeInfo(d.Name).RawText() == "go_package" {
-				f.goPackage, option = value.AsString(), value
+				f.goPackage = value.AsString()
+				option = value
 			}
 		}
 	}

@@ -137,7 +137,8 @@ func (a *Actor) activationFails(decoded bool) Problem {
 
 // checkLimits finds actors that exceed the limits of their behavior.
 func (a *Actor) checkLimits() {
-	if size, limit := len(a.Upgraded), a.Behavior.MaxState(); size > limit {
+	size := len(a.Upgraded)
+	if limit := a.Behavior.MaxState(); size > limit {
 		a.Report(Problem{
 			Check: "limit", Subject: "MaxState", Severity: Breaks,
 			Text: fmt.Sprintf("The state has more than the %d bytes of actors.MaxState, so every command that does not shrink it fails.",

@@ -28,7 +28,8 @@ type simulation struct {
 }
 
 func (s *simulation) addFlags(c *cobra.Command) {
-	f, job := c.Flags(), &s.driver.Job
+	f := c.Flags()
+	job := &s.driver.Job
 	f.IntVar(&s.seeds, "seeds", 3, "number of seeds to simulate; 0: no simulation")
 	f.IntVar(&job.SampleSize, "sample", 300, "simulate at most this many actors of the backup")
 	f.DurationVar(&job.Duration, "duration", 20*time.Second, "virtual time with faults in each run")
@@ -46,7 +47,8 @@ func (s *simulation) prepare(env *cli.Env) (err error) {
 		return exit.Errorf(exit.Usage, "--patience, --sample and --duration must be positive, and --seeds must not be negative")
 	}
 	d.Job.Seed, d.Job.Clients, d.Job.Actors = 1, simdriver.DefaultClients, simdriver.DefaultActors
-	d.Env, d.Workers = env, runtime.GOMAXPROCS(0)
+	d.Env = env
+	d.Workers = runtime.GOMAXPROCS(0)
 	d.Selected, err = d.Job.Select(env, s.scenarios)
 	return err
 }
@@ -62,7 +64,8 @@ func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reade
 		return nil
 	}
 	job := &s.driver.Job
-	job.Backup, job.From = source.Location(), from
+	job.Backup = source.Location()
+	job.From = from
 	env.Say("taking a sample of up to %s", counted(job.SampleSize, "actor"))
 	job.Sample, err = simdriver.TakeSample(ctx, source, env.Behaviors, job.SampleSize)
 	if err != nil {

@@ -68,12 +68,15 @@ func examplesText(p *term.Page, f Finding) {
 }
 
 func verdictText(p *term.Page, r *Report) {
-	verdict, parts := p.Paint(term.Green, "PASSED"), []string{"nothing breaks"}
+	verdict := p.Paint(term.Green, "PASSED")
+	parts := []string{"nothing breaks"}
 	accepted := len(slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.Accepted }))
 	if r.Breaks > 0 {
-		verdict, parts = p.Paint(term.Red, "FAILED"), []string{counted(r.Breaks, "problem")}
+		verdict = p.Paint(term.Red, "FAILED")
+		parts = []string{counted(r.Breaks, "problem")}
 	} else if s := r.Simulation; s != nil && s.Result != nil && s.Result.Unfinished != nil {
-		verdict, parts = p.Paint(term.Yellow, "INCOMPLETE"), []string{"the simulation did not finish"}
+		verdict = p.Paint(term.Yellow, "INCOMPLETE")
+		parts = []string{"the simulation did not finish"}
 	} else if accepted > 0 {
 		parts = nil
 	}

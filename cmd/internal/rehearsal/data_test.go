@@ -232,7 +232,8 @@ func TestShorterExpiryFindsIdleActors(t *testing.T) {
 }
 
 func TestWorkThatFailsAlready(t *testing.T) {
-	f, a := leaseBackup(t), actors.ActorID{Kind: "lease", Key: "a"}
+	f := leaseBackup(t)
+	a := actors.ActorID{Kind: "lease", Key: "a"}
 	timer := func(name, method string, due time.Duration) {
 		f.putTimer(a, &messages.TimerChange{Name: name, Timer: &messages.Timer{Method: method, Due: fixtureTime.Add(due).UnixNano()}})
 	}

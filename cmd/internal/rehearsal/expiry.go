@@ -19,7 +19,7 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 		timer = a.Timers[i].GetTimer()
 	}
 	period := a.Behavior.ExpireAfter()
-	if period == 0 && timer == nil || period > 0 && r.deployed.expires(a.ID.Kind, int64(period)) {
+	if (period == 0 && timer == nil) || (period > 0 && r.deployed.expires(a.ID.Kind, int64(period))) {
 		return
 	}
 	p := Problem{Check: "expiry", Severity: Note}

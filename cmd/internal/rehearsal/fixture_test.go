@@ -121,9 +121,11 @@ func (a *fixtureActor) call(method string, request proto.Message) *fixtureActor 
 }
 
 func (a *fixtureActor) turn(method string, request proto.Message, in actors.Input) *fixtureActor {
-	f, id := a.f, a.activation.ID()
+	f := a.f
+	id := a.activation.ID()
 	in.Method, _ = a.behavior.Method(method)
-	in.Payload, in.Now = f.encode(request), fixtureTime
+	in.Payload = f.encode(request)
+	in.Now = fixtureTime
 	e, err := a.activation.Command(in)
 	f.check(err)
 	if e.Rejection != nil {
@@ -163,12 +165,14 @@ func (f *fixture) Chunks(partition uint64, visit func(*messages.BackupChunk) err
 		c := &messages.BackupChunk{Partition: partition, Number: number}
 		for size := 0; len(keys) > 0 && size < 1<<20; keys = keys[1:] {
 			row := &messages.Row{Key: []byte(keys[0]), Value: bytes.Clone(f.rows[partition][keys[0]])}
-			c.Rows, size = append(c.Rows, row), size+len(row.GetKey())+len(row.GetValue())
+			c.Rows = append(c.Rows, row)
+			size = size + len(row.GetKey()) + len(row.GetValue())
 		}
 		c.Checksum = rows.Checksum(c.GetRows())
 		sum = rows.RunningChecksum(sum, c.GetChecksum())
 		if len(keys) == 0 {
-			c.Last, c.TotalRows, c.TotalChecksum, c.Applied = true, total, sum, f.applied(partition)
+			c.Last, c.TotalRows, c.TotalChecksum = true, total, sum
+			c.Applied = f.applied(partition)
 		}
 		if err := visit(c); err != nil || c.GetLast() {
 			return err

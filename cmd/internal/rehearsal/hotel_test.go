@@ -194,7 +194,7 @@ func hotelBackup(t *testing.T) backup.Source {
 		must(booking.Start(ctx, c, id, &pb.Trip{Room: "1", Days: days, Mode: id}))
 		for info, err := range booking.Follow(ctx, c, id) {
 			must(info, err)
-			if info.GetParked() != nil || len(info.GetWaiting()) > 0 && info.GetWaiting()[0].GetName() == waitsAt {
+			if info.GetParked() != nil || (len(info.GetWaiting()) > 0 && info.GetWaiting()[0].GetName() == waitsAt) {
 				return
 			}
 		}

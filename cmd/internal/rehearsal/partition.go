@@ -240,7 +240,8 @@ type ownedRows struct {
 
 // start goes to the first actor with rows of the same type as a key.
 func (o *ownedRows) start(table *spillTable, key []byte) error {
-	o.reader, o.rowType = table.Reader(), rows.RelativeKey(key)[0]
+	o.reader = table.Reader()
+	o.rowType = rows.RelativeKey(key)[0]
 	return o.next()
 }
 

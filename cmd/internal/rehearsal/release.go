@@ -62,7 +62,8 @@ func (r *Rehearsal) releaseChecks() []Check {
 			})
 		}}}
 	}
-	fields, back := newFieldCheck(programs), newRollbackCheck(r, programs)
+	fields := newFieldCheck(programs)
+	back := newRollbackCheck(r, programs)
 	runs := &runCheck{rehearsal: r, groups: map[runGroupKey]*runGroup{}}
 	return []Check{{
 		Actor: func(a *Actor) {

@@ -29,11 +29,13 @@ func describeEdited(t *testing.T, m *messages.BackupManifest, edits ...string) *
 		t.Fatal(err)
 	}
 	edit := strings.NewReplacer(edits...).Replace
-	d, set := proto.CloneOf(m.GetPrograms()[0]), &descriptorpb.FileDescriptorSet{}
+	d := proto.CloneOf(m.GetPrograms()[0])
+	set := &descriptorpb.FileDescriptorSet{}
 	for _, k := range d.GetKinds() {
 		k.State = edit(k.GetState())
 		for _, method := range append(k.GetMethods(), k.GetTasks()...) {
-			method.Request, method.Reply = edit(method.GetRequest()), edit(method.GetReply())
+			method.Request = edit(method.GetRequest())
+			method.Reply = edit(method.GetReply())
 		}
 		if message, ok := k.GetBuckets()["stays"]; ok {
 			delete(k.Buckets, "stays")

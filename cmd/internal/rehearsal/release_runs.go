@@ -132,7 +132,8 @@ func (c *runCheck) finish(report *Report) {
 	defer c.mu.Unlock()
 	report.Workflows = c.counts
 	for key, g := range c.groups {
-		step, f := g.steps.String(), g.Finding
+		step := g.steps.String()
+		f := g.Finding
 		f.Problem = Problem{
 			Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice,
 		}.existingIf(key.cause.Existing)

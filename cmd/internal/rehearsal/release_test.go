@@ -208,9 +208,11 @@ func testRemovals(t *testing.T, from backup.Source) {
 	wantLines(t, findingLines(rehearseHotel(t, from, hotel{without: "Remind"}), "removed"), nil) // its timer is a finding already
 	r := rehearseHotel(t, editManifest(from, func(m *messages.BackupManifest) {
 		k := m.GetPrograms()[0].GetKinds()[1]
-		method, task := proto.CloneOf(k.GetMethods()[0]), proto.CloneOf(k.GetTasks()[0])
+		method := proto.CloneOf(k.GetMethods()[0])
+		task := proto.CloneOf(k.GetTasks()[0])
 		method.Name, task.Name = "Extend", "Notify"
-		k.Methods, k.Tasks = append(k.Methods, method), append(k.Tasks, task)
+		k.Methods = append(k.Methods, method)
+		k.Tasks = append(k.Tasks, task)
 	}), hotel{})
 	wantLines(t, findingLines(r, "removed"), []string{
 		"note booking/Extend 0 []: The release removes the method Extend.",
@@ -222,8 +224,10 @@ func testRemovals(t *testing.T, from backup.Source) {
 func testLostBefore(t *testing.T, from backup.Source) {
 	for _, name := range []string{"Refund", "Arrive", "Leave"} {
 		lacking := editManifest(from, func(m *messages.BackupManifest) {
-			k, named := m.GetPrograms()[0].GetKinds()[1], func(m *messages.MethodDescription) bool { return m.GetName() == name }
-			k.Methods, k.Tasks = slices.DeleteFunc(k.GetMethods(), named), slices.DeleteFunc(k.GetTasks(), named)
+			k := m.GetPrograms()[0].GetKinds()[1]
+			named := func(m *messages.MethodDescription) bool { return m.GetName() == name }
+			k.Methods = slices.DeleteFunc(k.GetMethods(), named)
+			k.Tasks = slices.DeleteFunc(k.GetTasks(), named)
 		})
 		wantLines(t, findingLines(rehearseHotel(t, lacking, hotel{without: name}), "workflow"), nil)
 	}
@@ -242,7 +246,8 @@ func rollbackLines(r *rehearsal.Report) []string {
 
 func testRollback(t *testing.T, from backup.Source) {
 	inCents := hotel{room: []actors.Option{actors.Version(2), actors.Upgrade(2, func(r *pb.Room) error {
-		r.Cents, r.Euros = r.GetEuros()*100, 0
+		r.Cents = r.GetEuros() * 100
+		r.Euros = 0
 		return nil
 	})}}
 	secondBooking := hotel{booking: []actors.Option{workflow.Version(2), workflow.KeepVersion(1, firstBooking.run)}}

@@ -26,8 +26,9 @@ func (r *Rehearsal) replay(run *storedRun) (*replayProblem, error) {
 	if run.State.GetFunctionEnded() || run.State.GetForced() {
 		return nil, nil // only compensations remain
 	}
-	stored, deadline := run.stored, run.State.GetInfo().GetDeadline()
-	stopping := run.State.GetOutcome() != "" || deadline != nil && !r.Now.Before(deadline.AsTime())
+	stored := run.stored
+	deadline := run.State.GetInfo().GetDeadline()
+	stopping := run.State.GetOutcome() != "" || (deadline != nil && !r.Now.Before(deadline.AsTime()))
 	if stopping {
 		// Such a run calls its function once more, but only after its open calls and children have ended.
 		going := proto.CloneOf(run.State)
@@ -39,7 +40,7 @@ func (r *Rehearsal) replay(run *storedRun) (*replayProblem, error) {
 		}
 	}
 	parked, err := r.wake(run, stored)
-	if parked == nil || stopping && !slices.Contains([]string{"mismatch", "unknown_version", "panic"}, parked.GetCode()) {
+	if parked == nil || (stopping && !slices.Contains([]string{"mismatch", "unknown_version", "panic"}, parked.GetCode())) {
 		return nil, err // the other codes are about new steps, and a stopping run starts none
 	}
 	return run.parkedAt(parked), nil

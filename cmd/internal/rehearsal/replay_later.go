@@ -22,15 +22,17 @@ func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
 		case s.GetStatus() != "open":
 			continue
 		case s.GetType() == "child" && (child == nil || !runlist.IsWorkflow(child)):
-			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+
-				", which the program lacks", "Keep the workflow until its runs have ended."
+			cause.reason = "waits for a child of the workflow " + s.GetKind() +
+				", which the program lacks"
+			cause.Advice = "Keep the workflow until its runs have ended."
 			cause.Existing = r.deployed.lacksMethod(s.GetKind(), wakeMethod, true)
 		case s.GetType() == "map" && run.State.GetOutcome() == "" && r.lacksItemTask(run, s):
-			cause.reason, cause.Advice = "has items left for the task "+s.GetMethod()+", which the program lacks",
-				"Keep "+s.GetMethod()+" until these runs have ended."
+			cause.reason = "has items left for the task " + s.GetMethod() + ", which the program lacks"
+			cause.Advice = "Keep " + s.GetMethod() + " until these runs have ended."
 			cause.Existing = r.deployed.lacksTask(run.ID.Kind, s.GetMethod())
 		case s.GetType() == "signal" && takesSignals && r.signal(run, s.GetMethod()) == nil:
-			cause.reason, cause.Advice = "waits for the signal "+s.GetMethod()+", which the workflow no longer accepts", keepSignal
+			cause.reason = "waits for the signal " + s.GetMethod() + ", which the workflow no longer accepts"
+			cause.Advice = keepSignal
 			cause.Existing = r.deployed.lacksMethod(run.ID.Kind, s.GetMethod(), true)
 		default:
 			continue
@@ -112,9 +114,11 @@ func (r *Rehearsal) compensation(run *storedRun, undo *runpb.Action) replayCause
 	if request != nil && decodes(undo.GetRequest(), request) {
 		return replayCause{}
 	}
-	what, lacked := "the task "+undo.GetMethod(), r.deployed.lacksTask(run.ID.Kind, undo.GetMethod())
+	what := "the task " + undo.GetMethod()
+	lacked := r.deployed.lacksTask(run.ID.Kind, undo.GetMethod())
 	if undo.GetKind() != "" {
-		what, lacked = "the command "+undo.GetKind()+"."+undo.GetMethod(), r.deployed.lacksMethod(undo.GetKind(), undo.GetMethod(), true)
+		what = "the command " + undo.GetKind() + "." + undo.GetMethod()
+		lacked = r.deployed.lacksMethod(undo.GetKind(), undo.GetMethod(), true)
 	}
 	if request == nil {
 		return replayCause{

@@ -31,7 +31,8 @@ func TestRunWithAMap(t *testing.T) {
 	deployed := album(3, true)
 	f := newFixture(t, 2, deployed)
 	run := f.actor(deployed, "summer").call("Start", wrapperspb.String("in"))
-	id, item := run.activation.ID(), &runpb.StartItem{}
+	id := run.activation.ID()
+	item := &runpb.StartItem{}
 	f.check(proto.Unmarshal(run.sends[0].GetPayload(), item))
 	f.actor(deployed, run.sends[0].GetKey()).turn("StartMapItem", item, actors.Input{From: id})
 	f.put(id, rows.BucketKey(0, id, stepsBucket, numberKey(1)), f.encode(&runpb.Step{
@@ -47,13 +48,14 @@ func TestRunWithAMap(t *testing.T) {
 		"no task":     {album(3, false), 0, `Step "resize" of these runs has items left for the task Resize`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			report, got := f.rehearse(test.release), ""
+			report := f.rehearse(test.release)
+			got := ""
 			for _, finding := range report.Findings {
-				if finding.Check == "workflow" || test.want == "" && finding.Severity == Breaks {
+				if finding.Check == "workflow" || (test.want == "" && finding.Severity == Breaks) {
 					got += finding.Text
 				}
 			}
-			if !strings.Contains(got, test.want) || test.want == "" && got != "" {
+			if !strings.Contains(got, test.want) || (test.want == "" && got != "") {
 				t.Errorf("got the findings %q, want %q", got, test.want)
 			}
 			if want := (RunCounts{Open: 1, Parking: test.parking}); report.Workflows != want {

@@ -33,7 +33,8 @@ import (
 //	time ringmaster rehearse /tmp/million/backup.tar --identity-file /tmp/million/key --seeds 0
 func BenchmarkScan(b *testing.B) {
 	dir := cmp.Or(os.Getenv("KEEP"), b.TempDir())
-	location, keyFile := filepath.Join(dir, "backup.tar"), filepath.Join(dir, "key")
+	location := filepath.Join(dir, "backup.tar")
+	keyFile := filepath.Join(dir, "key")
 	program := []*actors.Behavior{
 		shop.Cart(), room.Behavior(), lock.Behavior(), checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(),
 	}

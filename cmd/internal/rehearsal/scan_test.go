@@ -18,9 +18,11 @@ import (
 
 // Actors have every combination of rows, and keys and kinds that start with those of others.
 func TestScanGivesEachActorItsRows(t *testing.T) {
-	f, want := newFixture(t, 2), map[actors.ActorID]string{}
+	f := newFixture(t, 2)
+	want := map[actors.ActorID]string{}
 	for i := 1; i < 1600; i++ {
-		id, has := actors.ActorID{Kind: []string{"a", "a-b", "b"}[i%3], Key: fmt.Sprint(i * 7919 % 1601)}, ""
+		id := actors.ActorID{Kind: []string{"a", "a-b", "b"}[i%3], Key: fmt.Sprint(i * 7919 % 1601)}
+		has := ""
 		if i&1 != 0 {
 			f.putState(id, 1, []byte(id.Key))
 			has += " state " + id.Key
@@ -113,7 +115,8 @@ func TestScanEndsWithItsContext(t *testing.T) {
 }
 
 func TestScanRejectsDamagedRows(t *testing.T) {
-	f, id := newFixture(t, 1), actors.ActorID{Kind: "depot", Key: "a"}
+	f := newFixture(t, 1)
+	id := actors.ActorID{Kind: "depot", Key: "a"}
 	f.put(id, rows.TimerKey(0, id, "t"), []byte{0xff})
 	if _, err := Run(t.Context(), Config{Backup: f}); err == nil || !strings.HasPrefix(err.Error(), "partition 1: the row") {
 		t.Errorf("error %v, want one about the row", err)
@@ -128,7 +131,8 @@ func TestScanLimitsFindings(t *testing.T) {
 			Name: "t", Timer: &messages.Timer{Method: fmt.Sprint("M", i), Due: fixtureTime.UnixNano()},
 		})
 	}
-	r, sum := f.rehearse(depot), 0
+	r := f.rehearse(depot)
+	sum := 0
 	for _, finding := range r.Findings[:r.Breaks] {
 		sum += finding.Actors
 	}

@@ -14,7 +14,8 @@ import (
 // A release changes the keys of a bucket. Its own data is consistent, so only a check of the backup's
 // actors can find that it no longer sees their entries.
 func TestInvariantsCheckTheBackup(t *testing.T) {
-	notes, read := actors.NewBucket[blob]("notes"), actors.NewQuery[blob, blob]("diary", "Read")
+	notes := actors.NewBucket[blob]("notes")
+	read := actors.NewQuery[blob, blob]("diary", "Read")
 	diary := func(key string) *actors.Behavior {
 		return actors.Define("diary",
 			actors.On(actors.NewCommand[blob, blob]("diary", "Write"), func(tx *actors.Tx[blob], _ blob) (blob, error) {

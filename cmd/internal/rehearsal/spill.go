@@ -56,11 +56,13 @@ func (t *spillTable) Seal() error {
 	first, _ := cutField(t.open)
 	b := block{first: bytes.Clone(first), size: len(t.open)}
 	if b.size <= t.memory {
-		b.data, t.memory = bytes.Clone(t.open), t.memory-b.size
+		b.data = bytes.Clone(t.open)
+		t.memory -= b.size
 	} else if err := t.write(&b); err != nil {
 		return fmt.Errorf("keep rows in a temporary file: %w; TMPDIR selects another directory", err)
 	}
-	t.blocks, t.open = append(t.blocks, b), t.open[:0]
+	t.blocks = append(t.blocks, b)
+	t.open = t.open[:0]
 	return nil
 }
 
@@ -142,7 +144,8 @@ func (r *spillReader) Scan(from, to []byte, reverse bool, visit func(key, value 
 		if err != nil {
 			return err
 		}
-		first, end := position(rows, from), position(rows, to)
+		first := position(rows, from)
+		end := position(rows, to)
 		for j := first; j < end; j++ {
 			if next := rows[nth(j, first, end, reverse)]; !visit(next.key, next.value) {
 				return nil

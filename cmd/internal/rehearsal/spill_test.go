@@ -36,9 +36,12 @@ func filled(t *testing.T) (table *spillTable, keys []string) {
 
 func TestScanAndGet(t *testing.T) {
 	table, keys := filled(t)
-	reader, random := table.Reader(), rand.New(rand.NewPCG(1, 2))
+	reader := table.Reader()
+	random := rand.New(rand.NewPCG(1, 2))
 	for n := range 1002 {
-		from, to, reverse := key(n), key(n+random.IntN(60)-5), n%3 == 0
+		from := key(n)
+		to := key(n + random.IntN(60) - 5)
+		reverse := n%3 == 0
 		want := slices.DeleteFunc(slices.Clone(keys), func(k string) bool { return k < from || k >= to })
 		if reverse {
 			slices.Reverse(want)
@@ -53,7 +56,7 @@ func TestScanAndGet(t *testing.T) {
 			t.Fatalf("from %s to %s, reverse %t: got %v, want %v; error %v", from, to, reverse, got, want, err)
 		}
 		v, found, err := reader.Get([]byte(from))
-		if err != nil || found != slices.Contains(keys, from) || found && string(v) != value(from) {
+		if err != nil || found != slices.Contains(keys, from) || (found && string(v) != value(from)) {
 			t.Fatalf("get %s: %.20q, %t, %v", from, v, found, err)
 		}
 	}

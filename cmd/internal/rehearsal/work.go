@@ -49,7 +49,7 @@ func (r *Rehearsal) checkCall(c storedCall, report func(p Problem, err error)) *
 		return nil
 	}
 	m, found := b.Method(c.method)
-	if !found || m.Query && !c.mayQuery {
+	if !found || (m.Query && !c.mayQuery) {
 		p.Text = fmt.Sprintf("The program has no command %s, which %s.", c.method, c.user)
 		if found {
 			p.Text = fmt.Sprintf("%s is a query, but %s it as a command.", c.method, c.user)
@@ -196,7 +196,8 @@ func (r *Rehearsal) checkTaskFunction(a *Actor, w *messages.Work, report func(Pr
 // checkSend checks an undelivered send, and the commands of its sender that take the answer.
 func (r *Rehearsal) checkSend(s *messages.Send) {
 	r.tally.of(s.GetKind()).sends.Add(1)
-	to, from := actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
+	to := actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}
+	from := actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
 	m := r.checkCall(storedCall{
 		check: "send", kind: to.Kind, method: s.GetMethod(), user: "undelivered sends call", payload: s.GetPayload(),
 		mayQuery: s.GetReplyTo() != "" && !r.deployed.hasMethod(to.Kind, s.GetMethod(), true),

@@ -66,7 +66,8 @@ func (s *scan) startWorker(ctx context.Context, rest *batch) *worker {
 }
 
 func (w *worker) check(ctx context.Context, b *batch) {
-	r, reader := w.scan.rehearsal, b.rows.Reader()
+	r := w.scan.rehearsal
+	reader := b.rows.Reader()
 	for w.rest = *b; len(w.rest.actors) > 0 && ctx.Err() == nil; {
 		a := w.rest.actors[0]
 		w.rest.actors[0], w.rest.actors = nil, w.rest.actors[1:]

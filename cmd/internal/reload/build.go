@@ -140,7 +140,8 @@ func (s *buildSettings) args() []string {
 // information, and no unused code. A user who sets -gcflags or -race gets the packages of 'go build' instead, and so
 // shares its cache.
 func (b *builder) settings() *buildSettings {
-	set, env := maps.Clone(b.flags), []string{"GOTMPDIR=" + b.tempDir()}
+	set := maps.Clone(b.flags)
+	env := []string{"GOTMPDIR=" + b.tempDir()}
 	_, own := set["gcflags"]
 	_, race := set["race"]
 	switch {
@@ -148,7 +149,8 @@ func (b *builder) settings() *buildSettings {
 	case b.Debug:
 		set["gcflags"] = b.module + "/...=-N -l"
 	default:
-		set["gcflags"], set["ldflags"] = "all=-l -dwarf=false", strings.TrimSpace(set["ldflags"]+" -s -w")
+		set["gcflags"] = "all=-l -dwarf=false"
+		set["ldflags"] = strings.TrimSpace(set["ldflags"] + " -s -w")
 		set["tags"] = strings.Trim(set["tags"]+","+strings.Join(fastTags, ","), ",")
 		if !b.needsCgo && os.Getenv("CGO_ENABLED") == "" {
 			env = append(env, "CGO_ENABLED=0")
@@ -164,7 +166,8 @@ func (b *builder) settings() *buildSettings {
 func (b *builder) goCommand(ctx context.Context, env []string, args ...string) ([]byte, error) {
 	var out, messages bytes.Buffer
 	c := exec.CommandContext(ctx, "go", args...)
-	c.Env, c.Stdout, c.Stderr, c.WaitDelay = append(os.Environ(), env...), &out, &messages, time.Second
+	c.Env = append(os.Environ(), env...)
+	c.Stdout, c.Stderr, c.WaitDelay = &out, &messages, time.Second
 	cancelWithTools(c)
 	exited, err := start(c)
 	if err != nil {

@@ -51,7 +51,8 @@ func startProcess(t *term.Terminal, executable string, args []string, child *Chi
 // start starts a command that must not outlive the watcher. Once the channel is closed, c.ProcessState is set.
 func start(c *exec.Cmd) (<-chan struct{}, error) {
 	killWithParent(c)
-	started, exited := make(chan error), make(chan struct{})
+	started := make(chan error)
+	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
 		// To Linux, the parent is the thread that started the process.

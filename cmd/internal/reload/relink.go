@@ -63,7 +63,8 @@ func (b *builder) relink(ctx context.Context, s *buildSettings, now snapshot, ex
 	if config == b.linked {
 		return nil
 	}
-	configFile, output := filepath.Join(b.tempDir(), "importcfg"), filepath.Join(b.tempDir(), "program")
+	configFile := filepath.Join(b.tempDir(), "importcfg")
+	output := filepath.Join(b.tempDir(), "program")
 	if err := os.WriteFile(configFile, []byte(config), 0o600); err != nil {
 		return err
 	}
@@ -101,7 +102,8 @@ func (b *builder) recompile(ctx context.Context, s *buildSettings, now snapshot)
 			slices.ContainsFunc(p.EmbedFiles, func(name string) bool { return strings.HasSuffix(name, ".go") }) {
 			return nil, nil
 		}
-		stale[p.ImportPath], affected = true, append(affected, p)
+		stale[p.ImportPath] = true
+		affected = append(affected, p)
 	}
 	for _, p := range affected {
 		if err := b.compile(ctx, s, p, next.importConfig()); err != nil {
@@ -125,7 +127,8 @@ func (b *builder) compile(ctx context.Context, s *buildSettings, p *goPackage, i
 	if err != nil {
 		return err
 	}
-	output, path := filepath.Join(b.tempDir(), "package.a"), p.ImportPath
+	output := filepath.Join(b.tempDir(), "package.a")
+	path := p.ImportPath
 	if p.Name == "main" {
 		path = "main"
 	}

@@ -69,7 +69,7 @@ func (r *Reader) appendCells(to []byte, cells []string) []byte {
 		if startsFormula(cell) && !negativeNumber.MatchString(cell) {
 			cell = "'" + cell
 		}
-		isMarker := cell == nullEscape || cell == NullWord || cell != "" && slices.Contains(r.options.Nulls, cell)
+		isMarker := cell == nullEscape || cell == NullWord || (cell != "" && slices.Contains(r.options.Nulls, cell))
 		// A spreadsheet may split at another delimiter than the file's.
 		if isMarker || strings.ContainsAny(cell, "\"\r\n"+delimiters+string(delimiter)) || strings.TrimSpace(cell) != cell {
 			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
@@ -88,7 +88,8 @@ func startsFormula(cell string) bool {
 func (r *Reader) findMarks() {
 	for i, name := range slices.Backward(r.Header) {
 		if strings.EqualFold(name, lineColumn) || strings.EqualFold(name, errorColumn) {
-			r.marks, r.OfBadRows = append(r.marks, i), true
+			r.marks = append(r.marks, i)
+			r.OfBadRows = true
 		}
 	}
 	if r.OfBadRows {

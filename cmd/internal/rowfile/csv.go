@@ -25,7 +25,8 @@ func (r *Reader) findHeader() error {
 		if err != nil {
 			break // a later read returns it again
 		}
-		l.ahead, size = append(l.ahead, next), size+len(next.text)
+		l.ahead = append(l.ahead, next)
+		size += len(next.text)
 	}
 	candidates, first := delimiters, 0
 	if len(l.ahead) > 0 {
@@ -47,8 +48,9 @@ func (r *Reader) findHeader() error {
 			if err != nil || row.Problem != "" {
 				continue
 			}
-			known, cells := count(row.Cells, isColumn), count(row.Cells, isFilled)
-			if known > best.known || known == best.known && cells > best.cells && (known == 0 || r.HeaderLine == row.Line) {
+			known := count(row.Cells, isColumn)
+			cells := count(row.Cells, isFilled)
+			if known > best.known || (known == best.known && cells > best.cells && (known == 0 || r.HeaderLine == row.Line)) {
 				best.known, best.cells, best.end = known, cells, len(l.ahead)-len(trial.lines.ahead)
 				r.Header, r.HeaderLine, r.Delimiter = row.Cells, row.Line, delimiter
 			}
@@ -140,7 +142,8 @@ func (r *Reader) split() (Row, error) {
 		if i := strings.IndexByte(rest, r.Delimiter); i >= 0 {
 			plain, rest = rest[:i], rest[i+1:]
 		} else {
-			plain, more = strings.TrimRight(rest, "\r\n"), false
+			plain = strings.TrimRight(rest, "\r\n")
+			more = false
 		}
 		switch trimmed := strings.TrimSpace(plain); {
 		case !isQuoted && r.Exact:
@@ -187,7 +190,8 @@ func (r *Reader) unquote(text string, row *Row, joined *bool) (cell, rest string
 			} else if err != nil {
 				return "", "", err
 			}
-			text, *joined, row.Problem = next.text, true, cmp.Or(row.Problem, next.problem)
+			text, *joined = next.text, true
+			row.Problem = cmp.Or(row.Problem, next.problem)
 		}
 	}
 }

@@ -45,7 +45,8 @@ type decoder struct {
 
 // decode converts a line. Without a named encoding, it accepts Windows-1252 for Western words.
 func (d *decoder) decode(number int64, text []byte) (line, error) {
-	l, valid := line{number: number, text: string(text)}, utf8.Valid(text)
+	l := line{number: number, text: string(text)}
+	valid := utf8.Valid(text)
 	switch {
 	case !valid:
 		d.invalid++
@@ -100,10 +101,10 @@ func (d *decoder) guess(l line) (line, error) {
 }
 
 func isUndefined(r rune) bool {
-	return r == utf8.RuneError || r >= utf8.RuneSelf && unicode.IsControl(r)
+	return r == utf8.RuneError || (r >= utf8.RuneSelf && unicode.IsControl(r))
 }
 
-func endsWord(r rune) bool { return r < utf8.RuneSelf && !unicode.IsLetter(r) || r == '\u00a0' }
+func endsWord(r rune) bool { return (r < utf8.RuneSelf && !unicode.IsLetter(r)) || r == '\u00a0' }
 
 // unknownCodePage shows a line's words in the most common code pages, so that the user can choose.
 func unknownCodePage(l line) error {

@@ -114,7 +114,7 @@ func (s *jsonStream) next() (line int64, value []byte, err error) {
 
 // between consumes a byte if it belongs between two values.
 func (s *jsonStream) between(c byte) bool {
-	if c == '[' && !s.inArray || c == ']' && s.inArray {
+	if (c == '[' && !s.inArray) || (c == ']' && s.inArray) {
 		s.inArray = !s.inArray
 		return true
 	}

@@ -157,7 +157,8 @@ func find(message protoreflect.MessageDescriptor, name string) path {
 		if field == nil {
 			return nil
 		}
-		found, message = append(found, field), nested(field)
+		found = append(found, field)
+		message = nested(field)
 	}
 	return found
 }
@@ -227,7 +228,8 @@ func (m *Mapper) UseHeader(header []string, delimiter byte) (skipped []string, e
 		c := m.column(cmp.Or(name, fmt.Sprint("column ", i+1)))
 		switch {
 		case c.unknown && m.cfg.IgnoreUnknown:
-			c.unknown, skipped = false, append(skipped, c.name)
+			c.unknown = false
+			skipped = append(skipped, c.name)
 		case c.unknown && name != "":
 			problems = append(problems, m.unknown(c.name).Error())
 		}
@@ -291,7 +293,7 @@ func (m *Mapper) Cells(cells []string) (key string, payload []byte, err error) {
 			continue
 		case c.unknown:
 			return key, nil, fmt.Errorf("%s has a value, but no name; name it, or use --ignore '%[1]s'", c.name)
-		case c.isKey || c.field != nil && c.field.last().Kind() == protoreflect.StringKind:
+		case c.isKey || (c.field != nil && c.field.last().Kind() == protoreflect.StringKind):
 			text, err = m.cellText(text)
 		}
 		if c.isKey {

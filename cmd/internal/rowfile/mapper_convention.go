@@ -219,7 +219,7 @@ func isNumeric(kind protoreflect.Kind) bool {
 // holdsText reports whether any word can be a value of a field.
 func holdsText(field protoreflect.FieldDescriptor) bool {
 	kind := scalarKind(field)
-	return field.IsList() || !isNumeric(kind) && kind != protoreflect.BoolKind && !isTimestamp(field)
+	return field.IsList() || (!isNumeric(kind) && kind != protoreflect.BoolKind && !isTimestamp(field))
 }
 
 // Uses reports whether the cells of a column are imported, and whether any word is valid there.

@@ -14,7 +14,8 @@ import (
 // convert surveys the first rows of a table and converts all. Bars separate rows, and tabs cells. It
 // returns the values of the first field, "bad" or "total" for each row, or the error that ends the import.
 func convert(t *testing.T, cfg MapperConfig, table string, surveyed int) string {
-	cfg.Request, cfg.Key = orderType(t), "id"
+	cfg.Request = orderType(t)
+	cfg.Key = "id"
 	m, err := NewMapper(cfg)
 	if err != nil {
 		t.Fatal(err)

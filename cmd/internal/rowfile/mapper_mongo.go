@@ -20,7 +20,7 @@ func holdsJSON(field protoreflect.FieldDescriptor) bool {
 // withoutMongoTypes replaces the objects by which MongoDB's Extended JSON marks types, such as
 // {"$oid":"65a1..."}, by their values. The JSON value must be valid.
 func withoutMongoTypes(value string, depth int) string {
-	if value[0] != '{' && value[0] != '[' || !strings.Contains(value, `"$`) || depth > depthMax {
+	if (value[0] != '{' && value[0] != '[') || !strings.Contains(value, `"$`) || depth > depthMax {
 		return value
 	}
 	var parts []string
@@ -36,7 +36,8 @@ func withoutMongoTypes(value string, depth int) string {
 	for name, member := range members(value) {
 		member = withoutMongoTypes(member, depth+1)
 		quoted, _ := json.Marshal(name) // a string always encodes
-		parts, plain = append(parts, string(quoted)+":"+member), mongoValue(name, member)
+		parts = append(parts, string(quoted)+":"+member)
+		plain = mongoValue(name, member)
 	}
 	if len(parts) == 1 && plain != "" {
 		return plain

@@ -94,7 +94,7 @@ func (m *Mapper) plainNumber(c *conventions, text string, whole bool, from origi
 		return plain, nil
 	}
 	// The exact arithmetic below must not get a huge exponent.
-	if f, err := strconv.ParseFloat(plain, 64); err != nil || len(plain) > 100 || f == 0 && strings.ContainsAny(plain, "eE") {
+	if f, err := strconv.ParseFloat(plain, 64); err != nil || len(plain) > 100 || (f == 0 && strings.ContainsAny(plain, "eE")) {
 		return "", errFraction
 	}
 	exact, ok := new(big.Rat).SetString(plain)
@@ -131,7 +131,7 @@ func (m *Mapper) withoutSeparators(c *conventions, text string, whole bool) (str
 		return point, nil
 	}
 	hasPoint := strings.Contains(text, ".")
-	c.padded = c.padded || hasPoint && strings.HasSuffix(text, "0") && m.survey != nil
+	c.padded = c.padded || (hasPoint && strings.HasSuffix(text, "0") && m.survey != nil)
 	var fallback byte
 	if hasPoint && !whole && !m.pointMayGroup && (!c.padded || !c.whole) {
 		fallback = '.' // 1.234, as every program writes it

@@ -48,7 +48,7 @@ func (m *Mapper) addMembers(o *object, prefix, text string) error {
 			}
 		}
 		o.hasKey = o.hasKey || c.isKey
-		if !m.cfg.Legacy && (c.isKey || c.field != nil && !holdsJSON(c.field.last())) {
+		if !m.cfg.Legacy && (c.isKey || (c.field != nil && !holdsJSON(c.field.last()))) {
 			value = withoutMongoTypes(value, 0)
 		}
 		var err error
@@ -103,7 +103,8 @@ func (m *Mapper) addValue(o *object, c column, value string) error {
 	o.used = append(o.used, c)
 	text, from := value, inJSON
 	if value[0] == '"' {
-		text, from = unquote(value), inString
+		text = unquote(value)
+		from = inString
 	}
 	if c.isKey {
 		if from == inJSON && !isDigits(strings.TrimPrefix(text, "-")) {
@@ -141,7 +142,8 @@ func members(object string) iter.Seq2[string, string] {
 					depth--
 				}
 			case c == ':':
-				name, start = strings.TrimSpace(object[start:i]), i+1
+				name = strings.TrimSpace(object[start:i])
+				start = i + 1
 			case (c == ',' || c == '}') && name != "":
 				if !yield(unquote(name), strings.TrimSpace(object[start:i])) {
 					return

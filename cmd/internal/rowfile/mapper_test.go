@@ -93,7 +93,8 @@ func TestRowsBecomeRequests(t *testing.T) {
 				_, payload, err = m.Cells([]string{"a", cell})
 			}
 		}
-		got, wanted := order.New().Interface(), order.New().Interface()
+		got := order.New().Interface()
+		wanted := order.New().Interface()
 		if protojson.Unmarshal([]byte(want), wanted) != nil {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want an error with %q", row, err, want)

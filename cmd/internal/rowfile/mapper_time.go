@@ -40,7 +40,8 @@ var units = map[TimeUnit]time.Duration{
 
 // SetDateFormat sets Order or Unit from a value of the flag --date-format.
 func (c *MapperConfig) SetDateFormat(name string) error {
-	switch order, unit := DateOrder(name), TimeUnit(name); {
+	order := DateOrder(name)
+	switch unit := TimeUnit(name); {
 	case (order == DayFirst || order == MonthFirst || order == YearFirst) && cmp.Or(c.Order, order) == order:
 		c.Order = order
 	case units[unit] != 0 && cmp.Or(c.Unit, unit) == unit:
@@ -119,7 +120,8 @@ func (m *Mapper) inZone(wall time.Time) (time.Time, error) {
 		_, seconds := t.In(zone).Zone()
 		return time.Duration(seconds) * time.Second
 	}
-	before, after := wall.Add(-offset(wall.Add(-day))), wall.Add(-offset(wall.Add(day)))
+	before := wall.Add(-offset(wall.Add(-day)))
+	after := wall.Add(-offset(wall.Add(day)))
 	fits := func(t time.Time) bool { return t.Add(offset(t)).Equal(wall) }
 	switch {
 	case fits(after) && !fits(before):
@@ -154,7 +156,7 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 		order = MonthFirst
 	case !isDigits(b) && (len(last) == 4 || order != YearFirst):
 		order = DayFirst
-	case order == "" || order == YearFirst && len(last) == 4:
+	case order == "" || (order == YearFirst && len(last) == 4):
 		var err error
 		order, err = m.dateOrder(c, a, b, last, dotted)
 		if err != nil {
@@ -211,7 +213,9 @@ func atoi(digits string) int {
 
 // date returns the start of a day in UTC, and whether the day exists.
 func date(year, month, day string) (time.Time, bool) {
-	y, m, d := atoi(year), time.Month(atoi(month)), atoi(day)
+	y := atoi(year)
+	m := time.Month(atoi(month))
+	d := atoi(day)
 	for named := time.January; named <= time.December && m == 0; named++ {
 		if len(month) >= 3 && strings.HasPrefix(strings.ToUpper(named.String()), month) {
 			m = named
@@ -227,8 +231,11 @@ func date(year, month, day string) (time.Time, bool) {
 // assemble returns a time. clock has the hour, minute, second, fraction, AM or PM, and zone; each may be empty.
 func (m *Mapper) assemble(year, month, day string, clock []string) (time.Time, error) {
 	t, exists := date(year, month, day)
-	hour, minute, second, half := atoi(clock[0]), atoi(clock[1]), atoi(clock[2]), clock[4]
-	if !exists || hour > 23 || minute > 59 || second > 59 || half != "" && (hour < 1 || hour > 12) {
+	hour := atoi(clock[0])
+	minute := atoi(clock[1])
+	second := atoi(clock[2])
+	half := clock[4]
+	if !exists || hour > 23 || minute > 59 || second > 59 || (half != "" && (hour < 1 || hour > 12)) {
 		return t, errors.New("is not a date and time that exists")
 	}
 	if half != "" {

@@ -57,13 +57,15 @@ func (m *Mapper) IsTotal(cells []string) bool {
 	var lacks bool
 	m.amounts = m.amounts[:0]
 	for i, c := range m.header {
-		t, amount := &m.totals[i], m.amount(c, cells[i])
+		t := &m.totals[i]
+		amount := m.amount(c, cells[i])
 		if amount != 0 && math.Abs(amount-t.sum) <= 1e-9*math.Abs(amount) {
 			summands = max(summands, t.summands)
 		}
-		lacks, m.amounts = lacks || cells[i] == "" && !t.gaps, append(m.amounts, amount)
+		lacks = lacks || (cells[i] == "" && !t.gaps)
+		m.amounts = append(m.amounts, amount)
 	}
-	if summands >= 3 && lacks || summands >= 2 && namesSum(lower) {
+	if (summands >= 3 && lacks) || (summands >= 2 && namesSum(lower)) {
 		return true
 	}
 	for i, amount := range m.amounts {

@@ -152,7 +152,8 @@ func (m *Mapper) setComposite(parent protoreflect.Message, field protoreflect.Fi
 		if err != nil {
 			return err
 		}
-		text, from = t.UTC().Format(time.RFC3339Nano), inString
+		text = t.UTC().Format(time.RFC3339Nano)
+		from = inString
 	case "google/protobuf/duration.proto":
 		if !m.cfg.Legacy {
 			text = clockDuration.ReplaceAllString(text, "${1}h${2}m${3}s")
@@ -179,7 +180,7 @@ func (m *Mapper) setFromJSON(parent protoreflect.Message, field protoreflect.Fie
 		return errors.New(`is not a JSON array, such as ["a","b"]`)
 	case !valid && needsJSON:
 		return errors.New(`is not a JSON object, such as {"a":1}`)
-	case !valid || from == inString && !needsJSON:
+	case !valid || (from == inString && !needsJSON):
 		value, _ = json.Marshal(text) // a string always encodes
 	}
 	holder := parent.New()

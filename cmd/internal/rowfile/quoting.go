@@ -112,9 +112,10 @@ func (s *quotingSurvey) addBackslashes(line int64, cell string) {
 // decide returns the quoting of the file; empty if no line depends on it.
 func (s *quotingSurvey) decide() (Quoting, error) {
 	escape := cmp.Or(s.escape, s.rare)
-	dump, stray := s.null != 0 && s.literal == 0, cmp.Or(s.broken, s.swallowing)
+	dump := s.null != 0 && s.literal == 0
+	stray := cmp.Or(s.broken, s.swallowing)
 	switch {
-	case isCSV(s.delimiter) || s.needed != 0 && stray == 0:
+	case isCSV(s.delimiter) || (s.needed != 0 && stray == 0):
 		if dump && escape != 0 {
 			return "", unclearBackslash(escape, Quotes)
 		}
@@ -159,7 +160,7 @@ func (r *Reader) splitEscaped(l line) (Row, error) {
 	var cell []byte
 	var quoted, inQuotes bool
 	for text, start, i := l.text, 0, 0; ; i++ {
-		switch atEnd := i == len(text) || !inQuotes && (text[i] == '\r' || text[i] == '\n') && strings.Trim(text[i:], "\r\n") == ""; {
+		switch atEnd := i == len(text) || (!inQuotes && (text[i] == '\r' || text[i] == '\n') && strings.Trim(text[i:], "\r\n") == ""); {
 		case i == len(text) && (inQuotes || text[i-1] == r.lines.end):
 			next, err := r.lines.next()
 			if errors.Is(err, io.EOF) || len(text) > RowBytesMax {
@@ -167,8 +168,10 @@ func (r *Reader) splitEscaped(l line) (Row, error) {
 			} else if err != nil {
 				return Row{}, err
 			}
-			text, row.Problem, i = text+next.text, cmp.Or(row.Problem, next.problem), i-1
-		case atEnd || text[i] == r.Delimiter && !inQuotes:
+			text += next.text
+			row.Problem = cmp.Or(row.Problem, next.problem)
+			i--
+		case atEnd || (text[i] == r.Delimiter && !inQuotes):
 			switch raw := text[start:i]; raw {
 			case nullEscape:
 				cell = nil

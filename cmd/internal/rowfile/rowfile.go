@@ -105,7 +105,7 @@ func open(in io.Reader, o Options, surveying bool) (*Reader, error) {
 	case bytes.HasPrefix(start, []byte("<")):
 		return nil, errors.New("the file is XML or HTML; save it as CSV or JSON Lines")
 	}
-	d := &decoder{named: o.Encoding, isUTF8: o.isUTF8 || marked && !o.Legacy, legacy: o.Legacy, note: o.Note, surveying: surveying}
+	d := &decoder{named: o.Encoding, isUTF8: o.isUTF8 || (marked && !o.Legacy), legacy: o.Legacy, note: o.Note, surveying: surveying}
 	r := &Reader{options: o, lines: newLines(text, head, d)}
 	firstLine, _, _ := bytes.Cut(start, []byte{r.lines.end})
 	if bytes.Contains(firstLine, []byte(errorColumn)) {
@@ -132,7 +132,7 @@ func (r *Reader) Next() (Row, error) {
 // startsJSON tells JSON from a title in brackets.
 func startsJSON(start []byte) bool {
 	rest := bytes.TrimLeft(start[1:], " \t\r\n")
-	return start[0] == '{' || start[0] == '[' && (len(rest) == 0 || strings.IndexByte(`{[]"`, rest[0]) >= 0)
+	return start[0] == '{' || (start[0] == '[' && (len(rest) == 0 || strings.IndexByte(`{[]"`, rest[0]) >= 0))
 }
 
 // decompress returns the text of a file, with UTF-16 converted to UTF-8. marked means that the file

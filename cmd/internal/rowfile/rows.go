@@ -54,10 +54,11 @@ func (r *Reader) complete(row *Row, afterGap bool) {
 	if !short && !afterGap {
 		return
 	}
-	alone, words := len(r.Header) > 1 && count(row.Cells, isFilled) == 1, strings.ContainsAny(start, " "+delimiters)
+	alone := len(r.Header) > 1 && count(row.Cells, isFilled) == 1
+	words := strings.ContainsAny(start, " "+delimiters)
 	switch {
 	case r.OfBadRows:
-	case (short || alone) && remark.MatchString(start), words && (short && (alone || afterGap) || alone && afterGap):
+	case (short || alone) && remark.MatchString(start), words && ((short && (alone || afterGap)) || (alone && afterGap)):
 		row.Problem = "the row looks like a remark, not like the rows of the table" + IfData
 		return
 	case short && r.lines.cutOff():
@@ -69,7 +70,8 @@ func (r *Reader) complete(row *Row, afterGap bool) {
 		if !r.sawShort {
 			r.options.Note(fmt.Sprintf("line %d has fewer cells than the header; the last columns of such rows are empty", row.Line))
 		}
-		row.Cells, r.sawShort = append(row.Cells, make([]string, len(r.Header)-have)...), true
+		row.Cells = append(row.Cells, make([]string, len(r.Header)-have)...)
+		r.sawShort = true
 	}
 }
 

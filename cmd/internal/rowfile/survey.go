@@ -39,7 +39,7 @@ func Survey(in io.Reader, o Options) (Options, error) {
 	// Short words of code pages with two bytes for a character are often valid UTF-8.
 	d := r.lines.decoder
 	_, singleBytes := o.Encoding.(*charmap.Charmap)
-	o.isUTF8 = d.isUTF8 || d.valid > 0 && d.valid >= d.invalid && (o.Encoding == nil || singleBytes)
+	o.isUTF8 = d.isUTF8 || (d.valid > 0 && d.valid >= d.invalid && (o.Encoding == nil || singleBytes))
 	if !o.isUTF8 && d.unknown != nil {
 		return o, d.unknown
 	}

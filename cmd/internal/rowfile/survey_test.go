@@ -107,7 +107,8 @@ func TestCodePagesAreRightOrRefused(t *testing.T) {
 
 func TestNamedEncodingLeavesUTF8Alone(t *testing.T) {
 	e, _ := ParseEncoding("cp1250")
-	if got, want := describe("key,name\na,Łódź\nb,Wroc\xb3aw\n", Options{Encoding: e}), "a|Łódź / b|Wrocław"; got != want {
+	want := "a|Łódź / b|Wrocław"
+	if got := describe("key,name\na,Łódź\nb,Wroc\xb3aw\n", Options{Encoding: e}); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -120,7 +121,8 @@ func TestBadRowsOfADumpReadBack(t *testing.T) {
 	for _, row := range rows {
 		bad = r.AppendBad(bad, row, "no")
 	}
-	if got, want := describe(string(bad), o), "a|\\N / b| / c|\"x\ny"; got != want {
+	want := "a|\\N / b| / c|\"x\ny"
+	if got := describe(string(bad), o); got != want {
 		t.Errorf("%q: got %q, want %q", bad, got, want)
 	}
 }

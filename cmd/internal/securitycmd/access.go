@@ -363,7 +363,8 @@ func showAccess(p *term.Page, entries []accessView) {
 		if e.ReadState {
 			reads = "yes"
 		}
-		roles, kinds := strings.Join(e.Roles, ","), strings.Join(e.Kinds, ",")
+		roles := strings.Join(e.Roles, ",")
+		kinds := strings.Join(e.Kinds, ",")
 		if e.Tickets {
 			roles += " (issues tickets)"
 		}

@@ -121,7 +121,8 @@ func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer strin
 	const advice = "; --force skips this check"
 	next := time.NewTicker(time.Second)
 	defer next.Stop()
-	for began, waits := time.Now(), false; ; waits = true {
+	began := time.Now()
+	for waits := false; ; waits = true {
 		first, views, err := c.NodeViews(ctx)
 		if err != nil {
 			return exit.Errorf(exit.Code(err), "cannot check the certificates in use: %w%s", err, advice)

@@ -157,7 +157,8 @@ func keyringText(p *term.Page, v *keyring.View, message bool) {
 	for _, m := range v.Members {
 		first, others := "", ""
 		if len(m.Keys) > 0 {
-			first, others = m.Keys[0], strings.Join(m.Keys[1:], " ")
+			first = m.Keys[0]
+			others = strings.Join(m.Keys[1:], " ")
 		}
 		note := m.Problem
 		if note == "" && m.NotStored != "" {

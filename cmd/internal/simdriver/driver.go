@@ -142,11 +142,16 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 		f.Timeline = []string{"the seed does not fail when run again in another process: something other than the seed affects the run"}
 		return
 	}
-	f.FaultsBefore, f.Faults = f.run.faults(), r.Schedule
-	f.RequestsBefore, f.Requests, f.Actors = f.run.Requests, r.Requests, r.Involved()
-	f.ChangedBy, f.excerpt = r.ChangedBy(), r.Excerpt(timelineShown)
+	f.FaultsBefore = f.run.faults()
+	f.Faults = r.Schedule
+	f.Actors = r.Involved()
+	f.RequestsBefore, f.Requests = f.run.Requests, r.Requests
+	f.ChangedBy = r.ChangedBy()
+	f.excerpt = r.Excerpt(timelineShown)
 	path, err := r.Write(dir)
-	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), job.command(r.Repeat)
+	f.Violations = r.Violations
+	f.Timeline = r.Timeline()
+	f.Again = job.command(r.Repeat)
 	if err != nil {
 		d.Say("%v", err)
 		return

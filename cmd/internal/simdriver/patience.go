@@ -95,7 +95,8 @@ func (d *watchdog) stop() (killed bool) {
 
 // result describes a run that was killed.
 func (d *watchdog) result(j Job) *result {
-	r, reached := lostResult(j), "was still starting"
+	r := lostResult(j)
+	reached := "was still starting"
 	if d.newest != nil {
 		r.Virtual = d.newest.Virtual
 		reached = fmt.Sprintf("reached %v of virtual time", r.Virtual.Round(time.Millisecond))

@@ -79,7 +79,7 @@ func (e *excerpt) copy(ctx context.Context, keys map[string]bool) (map[string]bo
 		return cmp.Or(later(a)-later(b), strings.Compare(a.Key, b.Key), strings.Compare(a.Kind, b.Kind))
 	}) {
 		a := found[id]
-		if a.dropped || a.stored && e.actors == e.size {
+		if a.dropped || (a.stored && e.actors == e.size) {
 			continue
 		}
 		if a.stored {
@@ -104,7 +104,7 @@ func (e *excerpt) copy(ctx context.Context, keys map[string]bool) (map[string]bo
 func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.ActorID]*copied, error) {
 	found, first, total := map[actors.ActorID]*copied{}, len(e.done) == 0, 0
 	return found, eachRow(ctx, e.Source, func(partition uint64, row *messages.Row, p *rows.Parsed) {
-		if first && (p.Stream || p.Sort == "index" && e.served.has(p.Name, p)) {
+		if first && (p.Stream || (p.Sort == "index" && e.served.has(p.Name, p))) {
 			e.part(partition).Rows = append(e.part(partition).Rows, proto.CloneOf(row))
 		}
 		kind, key := owner(p)
@@ -131,7 +131,8 @@ func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.Ac
 			*a = copied{dropped: true}
 			return
 		}
-		a.rows, a.stored = append(a.rows, proto.CloneOf(row)), a.stored || p.Sort == "actor"
+		a.rows = append(a.rows, proto.CloneOf(row))
+		a.stored = a.stored || p.Sort == "actor"
 		a.refers = texts(a.refers, row.GetValue())
 	}, func(partition uint64, applied *messages.AppliedRow) {
 		kept := &messages.AppliedRow{Time: applied.GetTime()}

@@ -54,7 +54,8 @@ func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
 	var state []byte
 	switch v := p.Value.(type) {
 	case *messages.ActorRow:
-		c.version, state = v.GetBehaviorVersion(), v.GetState()
+		c.version = v.GetBehaviorVersion()
+		state = v.GetState()
 	case *messages.TimerChange:
 		c.work = v.GetTimer().GetMethod()
 	case *messages.Work:
@@ -66,7 +67,8 @@ func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
 	default:
 		return
 	}
-	list, hash := s.classes[c], xxhash.Sum64String(key)
+	list := s.classes[c]
+	hash := xxhash.Sum64String(key)
 	i, known := slices.BinarySearchFunc(list, hash, func(c candidate, hash uint64) int { return cmp.Compare(c.hash, hash) })
 	if !known && i < s.size {
 		list = slices.Insert(list, i, candidate{hash, key, texts(nil, state)})

@@ -153,7 +153,8 @@ func TestTakeStopsWithItsContext(t *testing.T) {
 
 // The middle actor of the committed transaction is of a kind that the program lacks, so the sample cannot have it.
 func TestSampleHasOnlyCommittedTransactions(t *testing.T) {
-	m, session := shop(2), protocol.AtomicSession(1, backupPartitions, 0)
+	m := shop(2)
+	session := protocol.AtomicSession(1, backupPartitions, 0)
 	prepare := func(kind, key string, number uint64, turn *messages.Turn) {
 		turn.Kind, turn.Key = kind, key
 		m.put(actors.ActorID{Kind: kind, Key: key}, rows.Key(0, protocol.PreparedKey(kind, key)), encoded(&messages.PreparedTurn{

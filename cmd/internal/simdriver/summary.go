@@ -144,7 +144,7 @@ func addCounts(sum, more map[string]int) {
 // fail keeps the failure with the lowest seed, and among its runs the first.
 func (s *Summary) fail(r *result) {
 	before := func(f *Failure) bool {
-		return r.Seed < f.Seed || r.Seed == f.Seed && slices.Index(s.Scenarios, r.Scenario) < slices.Index(s.Scenarios, f.Scenario)
+		return r.Seed < f.Seed || (r.Seed == f.Seed && slices.Index(s.Scenarios, r.Scenario) < slices.Index(s.Scenarios, f.Scenario))
 	}
 	if len(r.Violations) > 0 && (s.Failure == nil || before(s.Failure)) {
 		s.Failure = failureOf(r, r.Violations...)
@@ -192,11 +192,13 @@ func (s *Summary) match(r *result) {
 
 // end computes the totals.
 func (s *Summary) end(wall time.Duration) {
-	s.Virtual, s.Wall = s.passed.Hours(), wall.Seconds()
+	s.Virtual = s.passed.Hours()
+	s.Wall = wall.Seconds()
 	if s.spent > 0 {
 		s.Speed = s.passed.Seconds() / s.spent.Seconds()
 	}
-	s.Invariants, s.Coverage.Evidence = s.Coverage.Checked(), nil
+	s.Invariants = s.Coverage.Checked()
+	s.Coverage.Evidence = nil
 	s.Missing = s.Coverage.Missing()
 	switch {
 	case s.Failure != nil:

@@ -55,7 +55,8 @@ func TestWorkMustSucceedInSomeRun(t *testing.T) {
 	} {
 		var evidence coverage.Evidence
 		evidence.Suspect(coverage.Suspicion{Warning: coverage.Warning{Code: "failing_work", Kind: "alarm", Handler: "Ring", Seed: 1}})
-		first, second := coverage.New(), coverage.New()
+		first := coverage.New()
+		second := coverage.New()
 		first.Method("alarm.Ring").Fail("broken")
 		first.Warn(evidence)
 		test.second(second)

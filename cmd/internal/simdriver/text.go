@@ -13,7 +13,8 @@ import (
 
 // Print prints the verdict, and the coverage or the failure.
 func (s *Summary) Print(p *term.Page) {
-	tint, verdict, scope := term.Green, "SOUND", "   "+s.Coverage.Scope()
+	tint, verdict := term.Green, "SOUND"
+	scope := "   " + s.Coverage.Scope()
 	if s.Failure != nil {
 		tint, verdict, scope = term.Red, "BROKEN", ""
 	} else if s.Unfinished != nil {

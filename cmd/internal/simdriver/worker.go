@@ -26,7 +26,8 @@ const workerReady = "simulation worker ready\n"
 // parent process is connected to these streams.
 func Work(ctx context.Context, env *cli.Env) error {
 	fmt.Fprint(os.Stdout, workerReady)
-	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	in := json.NewDecoder(os.Stdin)
+	out := json.NewEncoder(os.Stdout)
 	os.Stdout = os.Stderr // a scenario may print
 	for ctx.Err() == nil {
 		var j Job

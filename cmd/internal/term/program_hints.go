@@ -38,7 +38,8 @@ func (h *Hints) Rewrite(text string) string {
 			if next < 0 {
 				break
 			}
-			command, words = command.Commands()[next], words+1+len(word)
+			command = command.Commands()[next]
+			words = words + 1 + len(word)
 		}
 		if command == h.Root {
 			continue // "this version of ringmaster reads ..."

@@ -35,7 +35,8 @@ func (p *Progress) Update(text string) {
 	case p.terminal.Quiet:
 	case p.redraws && since >= progressRedraw:
 		fmt.Fprintf(p.terminal.Err, "\r\x1b[K%s", Shortened(text, progressWidth))
-		p.drawn, p.last = true, time.Now()
+		p.drawn = true
+		p.last = time.Now()
 	case since >= progressLog:
 		fmt.Fprintln(p.terminal.Err, text)
 		p.last = time.Now()

@@ -20,7 +20,8 @@ func TestProgressRedrawsOnlyOnTerminals(t *testing.T) {
 	} {
 		var out strings.Builder
 		p := (&Terminal{Err: &out, Quiet: c.quiet}).Progress()
-		p.redraws, p.last = c.redraws, time.Now().Add(-c.age)
+		p.redraws = c.redraws
+		p.last = time.Now().Add(-c.age)
 		p.Update("5 rows")
 		p.Clear()
 		p.Clear()

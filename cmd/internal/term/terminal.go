@@ -64,7 +64,7 @@ func (t *Terminal) PaintErr(c Color, text string) string { return c.apply(t.colo
 
 // colors reports whether text for w gets colors.
 func (t *Terminal) colors(w io.Writer) bool {
-	return t.Color == "always" || t.Color != "never" && !t.NoColor && IsTerminal(w)
+	return t.Color == "always" || (t.Color != "never" && !t.NoColor && IsTerminal(w))
 }
 
 // IsTerminal reports whether a stream is a terminal.

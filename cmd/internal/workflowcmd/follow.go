@@ -73,7 +73,7 @@ func follow(
 				failure = changed(last)
 			}
 		}
-		if failure != nil || last != nil && last.Ended {
+		if failure != nil || (last != nil && last.Ended) {
 			return nodeapi.ErrStop
 		}
 		return nil
@@ -124,7 +124,8 @@ func changeText(p *term.Page, info *nodeapi.RunInfo) {
 
 // waitFor waits for the end of a run and prints its result. It says why a run is stuck.
 func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run nodeapi.RunRef) error {
-	ctx, remote := c.Context(), v.Remote
+	ctx := c.Context()
+	remote := v.Remote
 	if c.Flags().Changed("timeout") {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, remote.Timeout)

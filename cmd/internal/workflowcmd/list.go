@@ -216,7 +216,8 @@ func showRuns(page *nodeapi.RunPage, filtered bool) *cli.Result {
 	result.Text = func(p *term.Page) {
 		var rows [][]string
 		for _, info := range page.Runs {
-			started, version, took := term.Ago(info.StartTime)+" ago", "", ""
+			started := term.Ago(info.StartTime) + " ago"
+			version, took := "", ""
 			if p.Wide {
 				started = dateTime(info.StartTime)
 			}

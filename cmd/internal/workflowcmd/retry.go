@@ -200,7 +200,8 @@ func retryParked(ctx context.Context, r nodeapi.RunReader, kind string) (*cli.Re
 
 // retry retries runs concurrently and counts them. It returns the first error.
 func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind string, batch []*nodeapi.RunInfo) error {
-	infos, errs := make([]*nodeapi.RunInfo, len(batch)), make([]error, len(batch))
+	infos := make([]*nodeapi.RunInfo, len(batch))
+	errs := make([]error, len(batch))
 	var sent sync.WaitGroup
 	for i, listed := range batch {
 		sent.Go(func() {

@@ -77,7 +77,8 @@ func checkDestination(env *cli.Env, file string, force bool) error {
 func save(ctx context.Context, env *cli.Env, r nodeapi.RunReader, run nodeapi.RunRef, file string) error {
 	var info *runpb.Info
 	write := func(to io.Writer) (err error) {
-		progress, entries := env.Progress(), 0
+		progress := env.Progress()
+		entries := 0
 		defer progress.Clear()
 		info, err = rundebug.Save(to, func(request *runpb.JournalRequest) (*runpb.JournalPage, error) {
 			progress.Update("read " + term.Quantity(entries, "row"))

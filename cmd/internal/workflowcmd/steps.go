@@ -100,7 +100,9 @@ func (t *timeline) text(p *term.Page) {
 
 func (t *timeline) row(p *term.Page, s *nodeapi.RunStep) []string {
 	task := t.Tasks.of(s)
-	start, took, count, detail := "+"+duration(s.StartTime.Sub(t.Steps[0].StartTime)), "", "", messageText(s.Result)
+	start := "+" + duration(s.StartTime.Sub(t.Steps[0].StartTime))
+	took, count := "", ""
+	detail := messageText(s.Result)
 	if p.Wide {
 		start = s.StartTime.Local().Format("2006-01-02 15:04:05.000")
 	}

@@ -65,7 +65,8 @@ func TestOurOwnBehaviors(t *testing.T) {
 
 // Every message names an existing section of the page, and every section has a message.
 func TestMessagesNameSections(t *testing.T) {
-	page, messages := analyzer.Page, analyzer.Messages()
+	page := analyzer.Page
+	messages := analyzer.Messages()
 	section := regexp.MustCompile(regexp.QuoteMeta(page) + `#([a-z-]+)`)
 	text, err := os.ReadFile(filepath.Join(root(t), page))
 	if err != nil {

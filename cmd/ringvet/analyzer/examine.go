@@ -234,10 +234,10 @@ func (c *check) change(u *unit, n analysis.Range, p place, how string) {
 
 // follows reports whether the analyzer reads a function's code, which it does within this module.
 func (c *check) follows(fn *types.Func) bool {
-	if fn.Pkg() == nil || fn.Pkg().Path() == actorsPath || fn.Pkg().Path() == workflowPath && fn.Pkg() != c.Pkg {
+	if fn.Pkg() == nil || fn.Pkg().Path() == actorsPath || (fn.Pkg().Path() == workflowPath && fn.Pkg() != c.Pkg) {
 		return false
 	}
-	return fn.Pkg() == c.Pkg || c.module != "" && (fn.Pkg().Path() == c.module || strings.HasPrefix(fn.Pkg().Path(), c.module+"/"))
+	return fn.Pkg() == c.Pkg || (c.module != "" && (fn.Pkg().Path() == c.module || strings.HasPrefix(fn.Pkg().Path(), c.module+"/")))
 }
 
 func fullName(fn *types.Func) string {

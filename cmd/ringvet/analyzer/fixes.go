@@ -77,7 +77,8 @@ func (c *check) runAt(u *unit, at token.Pos) string {
 
 // useRun replaces the call of the clock or of math/rand/v2 at a position.
 func (c *check) useRun(u *unit, at token.Pos) analysis.SuggestedFix {
-	run, call := c.runAt(u, at), callAt(u.body, at)
+	run := c.runAt(u, at)
+	call := callAt(u.body, at)
 	if run == "" || call == nil {
 		return analysis.SuggestedFix{}
 	}

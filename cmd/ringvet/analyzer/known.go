@@ -168,7 +168,7 @@ const clientPath = "github.com/ringmaster/ringmaster/cluster/client"
 // waits for the cluster. Such functions take a context.
 func callsCluster(obj types.Object) bool {
 	fn, ok := obj.(*types.Func)
-	if !ok || fn.Pkg().Path() != workflowPath && fn.Pkg().Path() != clientPath || fn.Signature().Params().Len() == 0 {
+	if !ok || (fn.Pkg().Path() != workflowPath && fn.Pkg().Path() != clientPath) || fn.Signature().Params().Len() == 0 {
 		return false
 	}
 	return types.TypeString(fn.Signature().Params().At(0).Type(), nil) == "context.Context"

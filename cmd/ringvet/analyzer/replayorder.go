@@ -54,7 +54,7 @@ func (c *check) orderIsIgnored(u *unit, call *ast.CallExpr) bool {
 		case *ast.CallExpr:
 			fn := functionNamed(c.TypesInfo, n.Fun)
 			builtin, _ := c.builtin(n)
-			if builtin == "len" || sorts(fn) || fn != nil && slices.Contains(orderBlind, fullName(fn)) {
+			if builtin == "len" || sorts(fn) || (fn != nil && slices.Contains(orderBlind, fullName(fn))) {
 				return true
 			}
 			if builtin != "append" && (fn == nil || !strings.HasPrefix(fullName(fn), "slices.")) {

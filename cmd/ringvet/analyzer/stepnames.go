@@ -181,7 +181,7 @@ func (c *check) flagsSetBy(s site) []string {
 			continue
 		}
 		for i, value := range a.Rhs {
-			if c.TypesInfo.Types[value].Value != nil || ast.Unparen(value) == s.call && carriesRun(c.TypesInfo.TypeOf(value)) {
+			if c.TypesInfo.Types[value].Value != nil || (ast.Unparen(value) == s.call && carriesRun(c.TypesInfo.TypeOf(value))) {
 				flags = append(flags, types.ExprString(a.Lhs[i]))
 			}
 		}

@@ -121,7 +121,7 @@ func (c *check) inherit(u *unit) bool {
 
 // reaches reports whether a callee's violation counts for its caller.
 func (c *check) reaches(u *unit, x use, v violation) bool {
-	if !u.obeys(v.Rule) || v.Rule == unsorted && c.orderIsIgnored(u, callAt(u.body, x.from)) {
+	if !u.obeys(v.Rule) || (v.Rule == unsorted && c.orderIsIgnored(u, callAt(u.body, x.from))) {
 		return false
 	}
 	return !c.suppressed.at(x.from)

@@ -37,7 +37,7 @@ func findSuppressions(pass *analysis.Pass) *suppressions {
 		for _, group := range f.Comments {
 			for _, comment := range group.List {
 				reason, ok := strings.CutPrefix(comment.Text, directive)
-				if !ok || reason != "" && reason[0] != ' ' && reason[0] != '\t' {
+				if !ok || (reason != "" && reason[0] != ' ' && reason[0] != '\t') {
 					continue
 				}
 				if code == nil {

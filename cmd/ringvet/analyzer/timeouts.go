@@ -44,7 +44,7 @@ func (s zeroSearch) mayBeZero(e ast.Expr) bool {
 		return s.resultMayBeZero(e)
 	case *ast.BinaryExpr:
 		isDifference := e.Op == token.SUB && s.TypesInfo.Types[e.Y].Value == nil
-		return isDifference || e.Op != token.ADD && (s.mayBeZero(e.X) || s.mayBeZero(e.Y))
+		return isDifference || (e.Op != token.ADD && (s.mayBeZero(e.X) || s.mayBeZero(e.Y)))
 	}
 	return false
 }
@@ -104,7 +104,7 @@ func (s zeroSearch) isChecked(isVariable func(ast.Expr) bool) bool {
 		if e.Op == token.LSS || e.Op == token.GEQ {
 			return !s.isZero(e.Y)
 		}
-		return e.Op == token.LEQ || e.Op == token.GTR || (e.Op == token.EQL || e.Op == token.NEQ) && s.isZero(e.Y)
+		return e.Op == token.LEQ || e.Op == token.GTR || ((e.Op == token.EQL || e.Op == token.NEQ) && s.isZero(e.Y))
 	})
 	return compared || contains(s.body, func(a *ast.AssignStmt) bool {
 		call, ok := ast.Unparen(a.Rhs[0]).(*ast.CallExpr)

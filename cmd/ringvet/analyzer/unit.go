@@ -95,10 +95,12 @@ func (c *check) findUnits() {
 				if !ok || n.Body == nil {
 					return true
 				}
-				u.body, u.fn, u.sig, u.handler = n.Body, fn, fn.Signature(), declared[fn]
+				u.body, u.fn = n.Body, fn
+				u.sig = fn.Signature()
+				u.handler = declared[fn]
 			case *ast.FuncLit:
 				sig, ok := c.TypesInfo.TypeOf(n).(*types.Signature)
-				if !ok || n.Pos() < inTurn || !handlers[n] && !takesTurn(sig) && !c.takesRun(sig) {
+				if !ok || n.Pos() < inTurn || (!handlers[n] && !takesTurn(sig) && !c.takesRun(sig)) {
 					return true
 				}
 				u.body, u.sig, u.handler = n.Body, sig, true

@@ -99,7 +99,10 @@ func retry(tx *actors.Tx[*pb.Conversation], m *pb.ExchangeRef) (*pb.Empty, error
 
 func onProgress(tx *actors.Tx[*pb.Conversation], m *pb.Draft) (*pb.Empty, error) {
 	if m.GetFailed() {
-		return update(tx, pb.Status_STATUS_RETRYING, func(x *pb.Exchange) { x.Answer, x.Attempt = m.GetText(), uint32(tx.Task().Attempt) })
+		return update(tx, pb.Status_STATUS_RETRYING, func(x *pb.Exchange) {
+			x.Attempt = uint32(tx.Task().Attempt)
+			x.Answer = m.GetText()
+		})
 	}
 	return update(tx, pb.Status_STATUS_ANSWERING, func(x *pb.Exchange) { x.Answer = m.GetText() })
 }

@@ -201,7 +201,8 @@ func TestLongConversation(t *testing.T) {
 		c.must(c.ask(strings.Repeat("q", 8<<10)))
 		c.RunTasks()
 	}
-	first, rest := c.read(1), c.read(20)
+	first := c.read(1)
+	rest := c.read(20)
 	if len(first) != 20 || len(rest) != 3 || messages != 19 {
 		t.Fatalf("pages of %d and %d exchanges, and a prompt of %d messages", len(first), len(rest), messages)
 	}

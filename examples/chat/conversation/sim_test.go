@@ -106,7 +106,8 @@ func (u *user) chat(c *sim.Client) error {
 // follow watches the newest answer until it ends, or the user stops it. Errors of calls don't matter:
 // the next round reads what happened.
 func (u *user) follow(c *sim.Client) error {
-	ref, want := &pb.ExchangeRef{Number: uint32(u.asked)}, answerTo(u.question(u.asked))
+	ref := &pb.ExchangeRef{Number: uint32(u.asked)}
+	want := answerTo(u.question(u.asked))
 	seen := ""
 	for reply, err := range conversation.Read.Live(c.Context(), c, u.key(), &pb.ReadRequest{From: ref.Number}) {
 		if err != nil {
@@ -147,7 +148,7 @@ func (u *user) check(c *sim.Client) error {
 			complete := x.Status == pb.Status_STATUS_COMPLETE && x.Answer == want
 			abandoned := found > u.answered && strings.HasPrefix(want, x.Answer) &&
 				(x.Status == pb.Status_STATUS_STOPPED || x.Status == pb.Status_STATUS_FAILED)
-			if x.Question != u.question(found) || !complete && !abandoned {
+			if x.Question != u.question(found) || (!complete && !abandoned) {
 				return fmt.Errorf("exchange %d of conversation/%s is %v", found, u.key(), x)
 			}
 		}

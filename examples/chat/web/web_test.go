@@ -25,7 +25,8 @@ func TestTicketsNameOnlyTheUsersActors(t *testing.T) {
 		{"", "/ticket", "same-origin", 401, ""},
 		{"", "/login?user=ann/7", "same-origin", 400, ""},
 	} {
-		r, w := httptest.NewRequest(http.MethodPost, test.path, nil), httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodPost, test.path, nil)
+		w := httptest.NewRecorder()
 		r.AddCookie(&http.Cookie{Name: "chat-user", Value: test.user})
 		r.Header.Set("Sec-Fetch-Site", test.site)
 		backend.ServeHTTP(w, r)

@@ -40,7 +40,7 @@ func (b *bank) call(ctx context.Context, op Operation, key string, m *pb.Money) 
 
 func (b *bank) apply(op Operation, m *pb.Money) error {
 	unlucky := op != OpCapture && op != OpVoid && b.env.Rand.IntN(8) == 0
-	if unlucky || op == OpHold && b.totals[OpVoid][m.Account] > 0 {
+	if unlucky || (op == OpHold && b.totals[OpVoid][m.Account] > 0) {
 		return actors.Reject("declined", "the bank declines the %s", op)
 	}
 	b.totals[op][m.Account] += m.Cents

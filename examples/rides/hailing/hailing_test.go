@@ -56,7 +56,8 @@ func TestOutcomesOfARide(t *testing.T) {
 func TestRushHour(t *testing.T) {
 	testkit.Slow(t)
 	sim.EachSeed(t, 1, func(t *testing.T, cfg sim.Config) {
-		cfg.Behaviors, cfg.Scenario, cfg.Duration = hailing.Behaviors(hailing.AcceptAll), &hailing.RushHour, 5*time.Second
+		cfg.Behaviors = hailing.Behaviors(hailing.AcceptAll)
+		cfg.Scenario, cfg.Duration = &hailing.RushHour, 5*time.Second
 		sim.Test(t, cfg, nil)
 	})
 }

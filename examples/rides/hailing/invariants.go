@@ -54,7 +54,7 @@ func (t *town) driversExclusive(c scenario.Client) error {
 
 func (t *town) tripEnded(c scenario.Client, o *order) error {
 	trip, err := Track.Call(c.Context(), c, o.id, empty)
-	if err == nil && (trip.Driver != "" && !Ended(trip) || o.told != pb.Stage_STAGE_UNSPECIFIED && trip.Stage != o.told) {
+	if err == nil && ((trip.Driver != "" && !Ended(trip)) || (o.told != pb.Stage_STAGE_UNSPECIFIED && trip.Stage != o.told)) {
 		return broken("trip", o.id, "the trip is in %v, and its apps expect %v", trip.Stage, o.told)
 	}
 	return err

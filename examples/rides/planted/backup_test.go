@@ -13,7 +13,8 @@ import (
 
 // productionBackup returns a backup of the unchanged service, with trips in every stage.
 func productionBackup(t *testing.T, program string) string {
-	ctx, empty := t.Context(), &pb.Empty{}
+	ctx := t.Context()
+	empty := &pb.Empty{}
 	node := must(cluster.Start(ctx, cluster.Config{
 		Behaviors: hailing.Behaviors(hailing.AcceptAll), Listen: "127.0.0.1:0", PeerListen: "127.0.0.1:0", GossipListen: "127.0.0.1:0",
 	}))
@@ -21,7 +22,9 @@ func productionBackup(t *testing.T, program string) string {
 	<-node.Ready()
 	c := node.Client()
 	for i := range 40 {
-		id, driver, city := fmt.Sprint("r", i), fmt.Sprint("d", i), fmt.Sprint("c", i)
+		id := fmt.Sprint("r", i)
+		driver := fmt.Sprint("d", i)
+		city := fmt.Sprint("c", i)
 		must(hailing.Work.Call(ctx, c, driver, &pb.Shift{City: city}))
 		must(hailing.Online.WaitUntil(ctx, c, city, empty, func(c *pb.City) bool { return len(c.Drivers) > 0 }))
 		must(hailing.Ride.Start(ctx, c, id, &pb.Booking{Rider: fmt.Sprint("u", i), City: city, Meters: int64(500 + 300*i)}))

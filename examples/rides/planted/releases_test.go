@@ -104,7 +104,8 @@ type result struct {
 
 // try rehearses the changed program, and simulates its deploy.
 func (c change) try(t *testing.T, program, backup string) []result {
-	original, v := newVariant(t), newVariant(t, c.edits...)
+	original := newVariant(t)
+	v := newVariant(t, c.edits...)
 	v.write("ridespb/rides.pb.go", generate(t, program, "rides.proto", v.read("rides.proto")))
 	rehearsal, code := run(t, t.TempDir(), v.build(".", "build"), "rehearse", backup, "--seeds", "1", "--duration", "5s", "--shrink", "0")
 	if code != 0 && code != 8 {

@@ -62,7 +62,8 @@ func groupFile(group string) string { return strings.ToLower(group) + ".md" }
 // commonFlags returns the flags that at least a quarter of all commands have with the same
 // meaning and default. The reference describes them only once.
 func commonFlags(root *help) []flagHelp {
-	all, uses := root.all(), map[flagHelp]int{}
+	all := root.all()
+	uses := map[flagHelp]int{}
 	var common []flagHelp
 	for _, h := range all {
 		for _, f := range h.flags {

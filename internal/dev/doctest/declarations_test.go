@@ -136,7 +136,8 @@ func (d declarations) evaluate(f *testkit.File, e ast.Expr) constant.Value {
 			return d.evaluate(f, e.Args[0])
 		}
 	case *ast.BinaryExpr:
-		x, y := d.evaluate(f, e.X), d.evaluate(f, e.Y)
+		x := d.evaluate(f, e.X)
+		y := d.evaluate(f, e.Y)
 		if n, ok := constant.Uint64Val(constant.ToInt(y)); ok && e.Op == token.SHL {
 			return constant.Shift(x, token.SHL, uint(n))
 		}

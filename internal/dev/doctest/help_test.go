@@ -79,13 +79,15 @@ func readHelp(t *testing.T, name string) *help {
 		case title == "Global flags": // the flags of the root
 		case flagStart.MatchString(body):
 			if flags := parseFlags(name, body); len(flags) > 0 {
-				h.flags, h.flagGroups = append(h.flags, flags...), append(h.flagGroups, flagGroup{title, flags})
+				h.flags = append(h.flags, flags...)
+				h.flagGroups = append(h.flagGroups, flagGroup{title, flags})
 			}
 		default:
 			for line := range strings.Lines(body) {
 				word, summary, _ := strings.Cut(strings.TrimSpace(line), " ")
 				child := readHelp(t, strings.TrimSpace(name+" "+word))
-				child.group, child.summary = title, strings.TrimSpace(summary)
+				child.group = title
+				child.summary = strings.TrimSpace(summary)
 				h.children = append(h.children, child)
 			}
 		}

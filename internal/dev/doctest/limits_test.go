@@ -118,7 +118,8 @@ var limitFlags = map[string]string{
 
 // The limits come from the comments of fields and constants, and their defaults from the code.
 func TestReferenceLimits(t *testing.T) {
-	d, flags := readDeclarations(t), readHelp(t, "node").flags
+	d := readDeclarations(t)
+	flags := readHelp(t, "node").flags
 	var behavior []limit
 	for _, c := range d.in("actors", token.CONST) {
 		if ast.IsExported(c.name) && (strings.HasSuffix(c.name, "Max") || strings.HasSuffix(c.name, "Warn")) {
@@ -170,7 +171,8 @@ func (s limitSection) limits(t *testing.T, d declarations) []limit {
 				t.Fatalf("%s: %s.%s needs a default and a comment, or an exception in limitSections", s.folder, s.typ, id.Name)
 			}
 			duration := lastName(field.Type) == "Duration" || strings.Contains(l.comment, "nanoseconds")
-			l.names, l.values = append(l.names, id.Name), append(l.values, formatLimit(id.Name, defaults[id.Name], duration))
+			l.names = append(l.names, id.Name)
+			l.values = append(l.values, formatLimit(id.Name, defaults[id.Name], duration))
 		}
 	}
 	return slices.DeleteFunc(all, func(l limit) bool { return len(l.names) == 0 })
@@ -248,7 +250,7 @@ func formatLimit(name string, v constant.Value, duration bool) string {
 		return formatDuration(time.Duration(n))
 	case strings.HasSuffix(name, "Ticks"):
 		return grouped(strconv.FormatInt(n, 10)) + " ticks (" + formatDuration(time.Duration(n)*cluster.DefaultTickInterval) + ")"
-	case strings.Contains(name, "Bytes") || n > 0 && n%(1<<20) == 0:
+	case strings.Contains(name, "Bytes") || (n > 0 && n%(1<<20) == 0):
 		return formatSize(n)
 	}
 	return grouped(strconv.FormatInt(n, 10))

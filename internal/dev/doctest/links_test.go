@@ -66,7 +66,7 @@ func TestPagesInCode(t *testing.T) {
 			continue
 		}
 		for _, m := range pageInCode.FindAllStringSubmatch(f.Text, -1) {
-			if text, anchor := texts[m[1]], m[2]; text == "" || anchor != "" && !slices.Contains(anchors(text), anchor) {
+			if text, anchor := texts[m[1]], m[2]; text == "" || (anchor != "" && !slices.Contains(anchors(text), anchor)) {
 				t.Errorf("%s names %s, which does not exist", f.Path, m[0])
 			}
 		}

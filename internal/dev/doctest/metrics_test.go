@@ -66,7 +66,8 @@ func TestReferenceMetrics(t *testing.T) {
 // subscription. It returns a function that reads the node's metrics.
 func startObservedNode(t *testing.T) (scrape func() string) {
 	t.Helper()
-	dir, backups := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	backups := t.TempDir()
 	ringmaster(t, "certs", "init", "--certs-dir", dir)
 	source := func(owner string) *certs.Source {
 		s, err := certs.NewSource(dir, owner, nil)
@@ -174,7 +175,8 @@ func declaredMetrics(files []*testkit.File) []metric {
 				list = n.Elts
 			}
 			for i := 1; i < len(list); i++ {
-				if name, help := lastString(list[i-1]), lastString(list[i]); metricName.MatchString(name) && strings.HasSuffix(help, ".") {
+				name := lastString(list[i-1])
+				if help := lastString(list[i]); metricName.MatchString(name) && strings.HasSuffix(help, ".") {
 					all = append(all, metric{name: name, help: help})
 				}
 			}

@@ -75,7 +75,8 @@ func newSession(t *testing.T, dir, bin string) *session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.in, s.replies = in, bufio.NewScanner(out)
+	s.in = in
+	s.replies = bufio.NewScanner(out)
 	if err := s.bash.Start(); err != nil {
 		t.Fatalf("bash is needed to run the console blocks: %v", err)
 	}

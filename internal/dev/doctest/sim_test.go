@@ -25,7 +25,7 @@ func simulated(t *testing.T, program string) {
 
 // isProgram reports whether Go code runs the command line.
 func isProgram(code string) bool {
-	return strings.Contains(code, "cmd.Main(") || strings.Contains(code, "package main") && strings.Contains(code, "cmd.Program{")
+	return strings.Contains(code, "cmd.Main(") || (strings.Contains(code, "package main") && strings.Contains(code, "cmd.Program{"))
 }
 
 // Complete programs on a page are built and simulated. Programs that a page creates as files
@@ -43,7 +43,8 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 			}
 			found++
 			dir := t.TempDir()
-			file, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "program")
+			file := filepath.Join(dir, "main.go")
+			program := filepath.Join(dir, "program")
 			if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
 				t.Fatal(err)
 			}

@@ -105,9 +105,11 @@ func (l *life) restoreArchive() {
 	moment := time.Now()
 	kept := l.awaitRecoveryPoint(moment.Add(clockMargin))
 	l.destroy()
-	gone, at := time.Now(), "latest"
+	gone := time.Now()
+	at := "latest"
 	if l.random.IntN(2) == 0 {
-		kept, gone, at = moment, moment, moment.Format(time.RFC3339Nano)
+		kept, gone = moment, moment
+		at = moment.Format(time.RFC3339Nano)
 	}
 	l.ledger.goBack(kept.Add(-clockMargin), gone.Add(clockMargin))
 	l.restore(l.archive.location, l.archive.withKeys("--at", at)...)

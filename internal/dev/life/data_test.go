@@ -141,7 +141,8 @@ func (l *life) importRows() {
 		file := l.site.path("rows-" + u.id + ".csv")
 		text := "account,id,amount\n"
 		for n := range rows {
-			account, step := u.account(), ".row"+strconv.Itoa(n)
+			account := u.account()
+			step := ".row" + strconv.Itoa(n)
 			u.expect(account, step+"/deposit", u.amount)
 			text += fmt.Sprintf("%s,%s,%d\n", account, u.id+step, u.amount)
 		}
@@ -179,7 +180,8 @@ func (l *life) erase() {
 	people := l.people()
 	l.secrets = nil
 	for _, o := range []*operation{people[0], people[len(people)-1]} {
-		secret, profile := secretOf(o.id), o.effects[0]
+		secret := secretOf(o.id)
+		profile := o.effects[0]
 		if files, _ := l.filesWith(secret); len(files) == 0 {
 			l.t.Fatalf("the search does not find %s before its erasure", secret)
 		}

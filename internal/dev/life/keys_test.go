@@ -42,7 +42,8 @@ func (l *life) rotateCertificates() {
 // grant lets a token, its ticket and a certificate call at every node, and then at none.
 func (l *life) grant() {
 	name := "caller" + strconv.Itoa(l.step)
-	token, ticket := l.site.path("token"), l.site.path("ticket")
+	token := l.site.path("token")
+	ticket := l.site.path("ticket")
 	l.must(os.WriteFile(token, []byte(l.run("access", "token", name, "--role", "caller", "--tickets").stdout), 0o600))
 	l.run("certs", "client", name+"-client", "--role", "caller")
 	certificate := l.site.path("certs", "clients", name+"-client")

@@ -183,7 +183,8 @@ func (l *life) damageFile() {
 	node := l.anyMember()
 	l.stop(node)
 	tables, _ := filepath.Glob(filepath.Join(l.site.dataOf(node), "store", "*.sst"))
-	choice, position := l.random.Uint64(), l.random.Uint64()
+	choice := l.random.Uint64()
+	position := l.random.Uint64()
 	if len(tables) > 0 {
 		file := tables[choice%uint64(len(tables))]
 		data, err := os.ReadFile(file)

@@ -91,7 +91,8 @@ func findByCommand(t *testing.T, mistake string) finding {
 		args = append(args, "--kind", b.Kind())
 	}
 	c := exec.Command(must(os.Executable()), args...)
-	c.Dir, c.Env = t.TempDir(), append(os.Environ(), plant.Variable+"="+mistake)
+	c.Dir = t.TempDir()
+	c.Env = append(os.Environ(), plant.Variable+"="+mistake)
 	out, err := c.Output()
 	var summary struct{ Failure finding }
 	if json.Unmarshal(out, &summary) != nil {
@@ -169,7 +170,8 @@ func TestEverywhere(t *testing.T) {
 		return
 	}
 	type row struct{ planted, found, seed uint64 }
-	table, selected := map[string]row{}, regexp.MustCompile(*everywhere)
+	table := map[string]row{}
+	selected := regexp.MustCompile(*everywhere)
 	for _, name := range slices.DeleteFunc(allMistakes(), func(name string) bool { return !selected.MatchString(name) }) {
 		mistake, _, _ := strings.Cut(name, ":")
 		var f finding

@@ -51,7 +51,8 @@ const release = "Release.Send(tx, tx.State.GetItem(), &pb.SettleRequest{})"
 // overlay writes copies of the examples with all mistakes, and returns the file for go's
 // -overlay flag.
 func overlay(t *testing.T) string {
-	dir, replace := t.TempDir(), map[string]string{}
+	dir := t.TempDir()
+	replace := map[string]string{}
 	examples := must(filepath.Abs("../../../examples"))
 	for i, path := range append(must(filepath.Glob(examples+"/*/*.go")), must(filepath.Glob(examples+"/*/*/*.actors.pb.go"))...) {
 		source := string(must(os.ReadFile(path)))

@@ -43,7 +43,7 @@ func programs() []program {
 		{venue.Courses(), always("course", func(c *venuepb.Course, timers int) bool {
 			free := int(c.Seats) - len(c.Booked) - len(c.Offered)
 			return unique(slices.Concat(c.Booked, c.Offered, c.Waiting)) &&
-				(free == 0 || free > 0 && len(c.Waiting) == 0) && timers == len(c.Offered)
+				(free == 0 || (free > 0 && len(c.Waiting) == 0)) && timers == len(c.Offered)
 		})},
 		{of(bank.Behavior()), bankGuarantees},
 		{of(workflow.Order(workflow.UpTo(0)), workflow.Stock()), workflowGuarantees},

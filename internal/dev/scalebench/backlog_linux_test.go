@@ -36,7 +36,8 @@ func BenchmarkBacklog(b *testing.B) {
 			b.Fatalf("%s: %v\n%s", args[0], err, out)
 		}
 	}
-	path, rows := filepath.Join(b.TempDir(), "alarms.csv"), []byte("key,name,in_ms\n")
+	path := filepath.Join(b.TempDir(), "alarms.csv")
+	rows := []byte("key,name,in_ms\n")
 	for i := range *dueTimers {
 		rows = fmt.Appendf(rows, "a%d,x,0\n", i)
 	}
@@ -49,7 +50,8 @@ func BenchmarkBacklog(b *testing.B) {
 	defer n.starve()()
 	run("resume")
 	var took []time.Duration
-	began, peak, interrupted := time.Now(), int64(0), false
+	began := time.Now()
+	peak, interrupted := int64(0), false
 	for rung := 0; rung < *dueTimers; {
 		for range 10 {
 			took = append(took, n.addOne(len(took)))
@@ -116,7 +118,8 @@ func (n *nodes) progress() (rung int, terms uint64) {
 
 // addOne calls a new counter, and returns how long that took.
 func (n *nodes) addOne(i int) time.Duration {
-	began, addresses := time.Now(), n.Addresses()
+	began := time.Now()
+	addresses := n.Addresses()
 	n.request(http.MethodPost, fmt.Sprintf("http://%s/v1/actors/counter/c%d/Add", addresses[i%len(addresses)], i),
 		`{"delta":1}`, &struct{}{})
 	return time.Since(began)

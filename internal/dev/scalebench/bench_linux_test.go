@@ -23,7 +23,8 @@ func compare(b *testing.B, unit string, base, other func() float64) {
 	b.Helper()
 	var bases, others []float64
 	for range *runs {
-		bases, others = append(bases, base()), append(others, other())
+		bases = append(bases, base())
+		others = append(others, other())
 	}
 	b.Logf("%s of each run: %.0f, base %.0f", unit, others, bases)
 	b.ReportMetric(load.Median(bases), "base-"+unit)

@@ -96,7 +96,8 @@ func (n *nodes) verifySizes(count, size int) {
 
 // watchDisk samples the nodes' data directories until the returned function reports the largest size.
 func (n *nodes) watchDisk() (peak func() int64) {
-	stop, largest := make(chan struct{}), make(chan int64)
+	stop := make(chan struct{})
+	largest := make(chan int64)
 	go func() {
 		ticker := time.NewTicker(250 * time.Millisecond)
 		defer ticker.Stop()

@@ -89,7 +89,8 @@ func BenchmarkLarge(b *testing.B) {
 		return
 	}
 
-	counters, began = n.count(largeRate), time.Now()
+	counters = n.count(largeRate)
+	began = time.Now()
 	for _, name := range n.Nodes() {
 		n.check(n.Stop(b.Context(), name))
 		n.check(n.Start(b.Context(), name))

@@ -46,7 +46,8 @@ func measureLive(b *testing.B, keys, changes int) {
 	before := n.usage(node).CPU
 	for i := range changes {
 		write, arrival := a.change(c, i%keys)
-		writes, arrivals = append(writes, write), append(arrivals, arrival)
+		writes = append(writes, write)
+		arrivals = append(arrivals, arrival)
 	}
 	b.ReportMetric((n.usage(node).CPU-before).Seconds()*1000/float64(changes), "cpu-ms/change")
 	b.ReportMetric(load.Median(writes).Seconds()*1000, "write-p50-ms")

@@ -16,7 +16,8 @@ func SetEachField[M proto.Message](base M) iter.Seq2[string, M] {
 	return func(yield func(string, M) bool) {
 		for _, path := range paths(base.ProtoReflect()) {
 			changed := proto.CloneOf(base)
-			m, last := changed.ProtoReflect(), path[len(path)-1]
+			m := changed.ProtoReflect()
+			last := path[len(path)-1]
 			for _, f := range path[:len(path)-1] {
 				m = m.Mutable(f).Message()
 			}

@@ -46,7 +46,8 @@ func New(t *testing.T, command func(node int) *exec.Cmd) *Cluster {
 	t.Cleanup(release)
 	c := &Cluster{t: t, command: command, firstPort: first, dir: t.TempDir()}
 	for i := range Count {
-		c.Addrs, c.URLs = append(c.Addrs, c.addr(i)), append(c.URLs, "http://"+c.addr(i))
+		c.Addrs = append(c.Addrs, c.addr(i))
+		c.URLs = append(c.URLs, "http://"+c.addr(i))
 		t.Cleanup(func() {
 			c.Kill(i)
 			if t.Failed() {
@@ -73,7 +74,8 @@ func (c *Cluster) StartAll() {
 func (c *Cluster) Start(node int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	name, process := fmt.Sprint("n", node+1), c.command(node)
+	name := fmt.Sprint("n", node+1)
+	process := c.command(node)
 	process.Args = append([]string{
 		process.Args[0], "node", "--name", name, "--data-dir", filepath.Join(c.dir, name), "--expect", "3", "--partitions", "8",
 		"--listen", c.addr(node), "--peer-listen", c.addr(10 + node), "--gossip-listen", c.addr(20 + node),

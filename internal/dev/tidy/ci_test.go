@@ -107,7 +107,8 @@ func TestEveryStepRuns(t *testing.T) {
 
 func TestRunReportsAndResumes(t *testing.T) {
 	dir := t.TempDir()
-	record, fixed := filepath.Join(dir, "record"), filepath.Join(dir, "fixed")
+	record := filepath.Join(dir, "record")
+	fixed := filepath.Join(dir, "fixed")
 	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
 		steps() {
 			step ci pair fixable 1 test -e %q

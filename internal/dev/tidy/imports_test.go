@@ -57,7 +57,7 @@ func covers(pattern, p string) bool {
 		return true
 	}
 	base, below := strings.CutSuffix(pattern, "/...")
-	return p == base || below && strings.HasPrefix(p, base+"/")
+	return p == base || (below && strings.HasPrefix(p, base+"/"))
 }
 
 func coveredBy(patterns []string, p string) bool {
@@ -139,7 +139,7 @@ func forbiddenProblems(folder string, imports []string) []string {
 	for _, imp := range imports {
 		for _, f := range forbiddenImports {
 			exact := !strings.Contains(f.path, ".") // math/rand, not math/rand/v2
-			if imp == f.path || !exact && covers(f.path+"/...", imp) {
+			if imp == f.path || (!exact && covers(f.path+"/...", imp)) {
 				problems = append(problems, fmt.Sprintf("%s imports %s: %s", folder, imp, f.why))
 			}
 		}

@@ -206,7 +206,7 @@ func worldProblems(s *testkit.File) []string {
 	for _, imp := range s.Syntax.Imports {
 		name, _ := strconv.Unquote(imp.Path.Value)
 		for _, w := range worldPackages {
-			if name == w.path || strings.HasPrefix(name, w.path+"/") && name != "math/rand/v2" {
+			if name == w.path || (strings.HasPrefix(name, w.path+"/") && name != "math/rand/v2") {
 				problems = append(problems, fmt.Sprintf("%s imports %s: %s", s.Path, name, w.why))
 			}
 		}

@@ -81,7 +81,8 @@ func TestEngineMarkIsFound(t *testing.T) {
 		}
 		files = append(files, f)
 	}
-	if got, want := publicPackages(files), map[string]bool{"a": true, "b": false}; !maps.Equal(got, want) {
+	want := map[string]bool{"a": true, "b": false}
+	if got := publicPackages(files); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

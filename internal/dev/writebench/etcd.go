@@ -19,7 +19,8 @@ import (
 var etcd = &system{name: "etcd", start: startEtcd}
 
 func startEtcd(ctx context.Context, o options, c *cluster) error {
-	addresses, peers := c.listeners(0), c.listeners(1)
+	addresses := c.listeners(0)
+	peers := c.listeners(1)
 	far, err := c.advertised(o.regions, peers)
 	if err != nil {
 		return err

@@ -63,7 +63,7 @@ func (c *httpConn) readUsual() (body []byte, ok bool) {
 	head, body, ok := bytes.Cut(text, []byte("\r\n\r\n"))
 	c.length = strconv.AppendInt(append(c.length[:0], "ength: "...), int64(len(body)), 10) // servers differ in letter case
 	_, rest, found := bytes.Cut(head, c.length)
-	if !ok || !found || len(rest) > 0 && rest[0] != '\r' || !bytes.HasPrefix(head, []byte("HTTP/1.1 200 ")) {
+	if !ok || !found || (len(rest) > 0 && rest[0] != '\r') || !bytes.HasPrefix(head, []byte("HTTP/1.1 200 ")) {
 		return nil, false
 	}
 	_, _ = c.responses.Discard(len(text))

@@ -35,7 +35,8 @@ func startPostgres(ctx context.Context, o options, c *cluster) error {
 		return err
 	}
 	addresses := c.listeners(0)
-	primary, standby := filepath.Join(c.dir, nodeNames[0]), filepath.Join(c.dir, nodeNames[1])
+	primary := filepath.Join(c.dir, nodeNames[0])
+	standby := filepath.Join(c.dir, nodeNames[1])
 	prepare := func(program string, args ...string) error {
 		cmd := exec.CommandContext(ctx, filepath.Join(o.postgres, program), args...)
 		cmd.Dir, cmd.SysProcAttr = c.dir, &syscall.SysProcAttr{Credential: c.owner}

@@ -104,7 +104,8 @@ const outageTime = 15 * time.Second
 // failOver freezes the first region, as if its network had failed, and describes how Ringmaster copes under a load.
 // It fails if there was an election since the masters were as in before.
 func failOver(c *cluster, r *run, before []partitionView) (string, error) {
-	second, first := c.listeners(0)[1], c.processes[0].cmd.Process
+	second := c.listeners(0)[1]
+	first := c.processes[0].cmd.Process
 	now, err := partitionsAt(r.ctx, second)
 	if err != nil || !slices.Equal(before, now) {
 		return "", errors.Join(err, errors.New("there was an election without a failure"))

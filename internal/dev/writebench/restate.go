@@ -42,7 +42,9 @@ func startRestate(ctx context.Context, o options, c *cluster) error {
 	}
 	c.version = strings.TrimSpace(strings.TrimPrefix(string(version), "restate-server"))
 	c.addresses = c.listeners(0)
-	peers, admins, handler := c.listeners(1), c.listeners(2), c.listeners(3)[0]
+	peers := c.listeners(1)
+	admins := c.listeners(2)
+	handler := c.listeners(3)[0]
 	for i, address := range c.addresses {
 		_, port, _ := net.SplitHostPort(peers[i])
 		dir := filepath.Join(c.dir, nodeNames[i])

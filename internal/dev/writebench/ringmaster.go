@@ -23,7 +23,9 @@ import (
 var ringmaster = &system{name: "Ringmaster", start: startRingmaster}
 
 func startRingmaster(ctx context.Context, o options, c *cluster) error {
-	own, peers, gossip := c.listeners(0), c.listeners(1), c.listeners(2)
+	own := c.listeners(0)
+	peers := c.listeners(1)
+	gossip := c.listeners(2)
 	var errAPI, errPeers error
 	c.addresses, errAPI = c.advertised(o.regions, own)
 	_, errPeers = c.advertised(o.regions, peers)

@@ -20,7 +20,7 @@ type results map[job][]result
 // printTables prints a Markdown table for each client that rows are compared with.
 func printTables(w io.Writer, o options, rows []row, measured results) {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
-		return len(measured[r.job]) == 0 || r.base.client != nil && len(measured[r.base]) == 0
+		return len(measured[r.job]) == 0 || (r.base.client != nil && len(measured[r.base]) == 0)
 	})
 	if len(rows) == 0 {
 		return
@@ -68,7 +68,8 @@ func printCeilings(w io.Writer, cores int, rows []row, measured results) {
 func printHeader(w io.Writer, base *client, runs []result) {
 	rates, alignment := "rate", "---"
 	if base != nil {
-		rates, alignment = "Ringmaster | "+strings.TrimSpace(base.label+" "+runs[0].version)+" | ratio", "---|---|---:"
+		rates = "Ringmaster | " + strings.TrimSpace(base.label+" "+runs[0].version) + " | ratio"
+		alignment = "---|---|---:"
 	}
 	fmt.Fprintf(w, "\n| client | payload | callers | %s | CPU per call, µs | written per byte | peak RSS, MiB |\n", rates)
 	fmt.Fprintf(w, "|---|---:|---:|%s|---:|---:|---:|\n", alignment)

@@ -39,7 +39,8 @@ func remoteSteps() *actors.Behavior {
 
 var workerRingmaster = &system{name: "Ringmaster", start: func(ctx context.Context, o options, c *cluster) error {
 	types, err := clienttypes.Generate("javascript", []*actors.Behavior{remoteSteps()})
-	script, address := filepath.Join(c.dir, "worker.mjs"), c.listeners(3)[0]
+	script := filepath.Join(c.dir, "worker.mjs")
+	address := c.listeners(3)[0]
 	c.env = append(c.env, "WORKER_ADDRESS="+address, "WORKER_SECRET="+webhook.NewSecret().Text())
 	err = errors.Join(err, os.WriteFile(filepath.Join(c.dir, "api.mjs"), types, 0o600), os.WriteFile(script, workerScript, 0o600),
 		os.CopyFS(filepath.Join(c.dir, "node_modules", "@ringmaster", "client"), packages.TypeScript()))

@@ -18,7 +18,8 @@ func NewBatch(env *shared.Env, base *messages.AppliedRow) Batch {
 // Add adds the effects of the next entry.
 func (b Batch) Add(index uint64, e *messages.Entry) {
 	b.changes.add(e, index)
-	b.changes.next.Index, b.changes.next.Term = index, e.GetTerm()
+	b.changes.next.Index = index
+	b.changes.next.Term = e.GetTerm()
 }
 
 // Patched returns the size of the states that were computed from deltas.

@@ -71,7 +71,8 @@ func (c *Clock) SessionOffset() int64 { return c.sessions.time - c.sessions.at }
 // Load reads the time of the log from the rows.
 func (c *Clock) Load() {
 	base := c.state.Base
-	c.last, c.sessions = base.GetTime(), sessionClock{leaps: base.GetLeaps()}
+	c.last = base.GetTime()
+	c.sessions = sessionClock{leaps: base.GetLeaps()}
 }
 
 // Advance moves the clock to the time of the next entry of the log.
@@ -83,7 +84,8 @@ func (c *Clock) Advance(e *messages.Entry) {
 // Start begins to measure time, from the moment at which the newest entry was applied here. That
 // entry was created earlier, so sessions never age too fast.
 func (c *Clock) Start() {
-	c.sessions.time, c.sessions.at = c.SessionTime(), c.state.EffectsAt
+	c.sessions.time = c.SessionTime()
+	c.sessions.at = c.state.EffectsAt
 	c.partition = PartitionTime{Shown: c.last, At: c.state.EffectsAt}
 	if c.last == 0 { // the log has no entry yet: its time starts now
 		c.sessions.time, _ = c.env.Cfg.ClusterTime()

@@ -25,7 +25,7 @@ func ActorTag(kind, key string) uint32 {
 
 // answerTag returns the tag of a turn's answer. A repeated erasure must succeed like the first one.
 func answerTag(t *messages.Turn) uint32 {
-	if t.GetFenced() || t.Erasure != nil && len(t.GetReply()) == 0 {
+	if t.GetFenced() || (t.Erasure != nil && len(t.GetReply()) == 0) {
 		return noActor
 	}
 	return ActorTag(t.GetKind(), t.GetKey())
@@ -52,7 +52,7 @@ const EraseRejectionsMethod = "EraseRejections"
 
 // Erases reports whether a turn erases its actor, or the rejections of its sender.
 func Erases(t *messages.Turn) bool {
-	return t.Erasure != nil || t.Method == EraseRejectionsMethod && t.Kind == actors.SubscriptionKind
+	return t.Erasure != nil || (t.Method == EraseRejectionsMethod && t.Kind == actors.SubscriptionKind)
 }
 
 // AddTurn is Add for a turn that Erases.

@@ -100,7 +100,8 @@ func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, in
 			next.Sends = append(next.Sends, merged)
 			continue
 		}
-		merged.Sequence, merged.Since = max(s.GetSequence(), next.Sends[i].GetSequence()), next.Sends[i].GetSince()
+		merged.Sequence = max(s.GetSequence(), next.Sends[i].GetSequence())
+		merged.Since = next.Sends[i].GetSince()
 		next.Sends[i] = merged
 	}
 	return next

@@ -31,7 +31,7 @@ func (p Position) Message() *messages.EventPosition {
 
 // After reports whether p comes after q.
 func (p Position) After(q Position) bool {
-	return p.Index > q.Index || p.Index == q.Index && p.Number > q.Number
+	return p.Index > q.Index || (p.Index == q.Index && p.Number > q.Number)
 }
 
 // next is the first position after p.
@@ -49,7 +49,8 @@ func EventsCut(a *messages.AppliedRow) Position {
 
 // ScanEvents visits the rows of the events after a position.
 func (pt *Partition) ScanEvents(after Position, visit func(p Position, value []byte) error) error {
-	first, space := after.next(), pt.Space
+	first := after.next()
+	space := pt.Space
 	from := rows.EventKey(space, first.Index, first.Number)
 	_, to := rows.EventSpan(space)
 	if string(from) >= string(to) {
@@ -123,7 +124,7 @@ func (c *changes) expireEvents() {
 func (pt *Partition) expiredEvents(added []emitted, over uint64, before eventBounds, limit uint64) (cut Position, gone uint64) {
 	cut = EventsCut(pt.Base)
 	next := func(p Position, time, measured int64) error {
-		if gone >= limit || gone >= over && !before.old(time, measured) {
+		if gone >= limit || (gone >= over && !before.old(time, measured)) {
 			return rows.ErrStop
 		}
 		cut, gone = p, gone+1

@@ -158,7 +158,8 @@ func (c *changes) eraseChanges() error {
 		if b.GetErasure() <= b.GetRemoved() {
 			continue // removed with all earlier changes
 		}
-		from, to := c.pt.changeKey(b, b.GetRemoved()+1), c.pt.changeKey(b, b.GetErasure())
+		from := c.pt.changeKey(b, b.GetRemoved()+1)
+		to := c.pt.changeKey(b, b.GetErasure())
 		for i := range c.ops.points {
 			op := &c.ops.points[i]
 			if op.Kind == rows.Put && bytes.Compare(op.Key, from) >= 0 && bytes.Compare(op.Key, to) < 0 && c.isErased(b, op.Value) {
@@ -189,7 +190,7 @@ func (c *changes) isErased(b *messages.FeedBacklog, value []byte) bool {
 	}
 	change := &messages.Change{}
 	return proto.Unmarshal(value, change) != nil ||
-		change.GetIndex() <= erasedAt && change.GetType() != messages.ChangeType_CHANGE_TYPE_ACTOR_ERASED
+		(change.GetIndex() <= erasedAt && change.GetType() != messages.ChangeType_CHANGE_TYPE_ACTOR_ERASED)
 }
 
 // HasUnwrittenChanges reports whether the next write of rows adds to the backlog of a feed.

@@ -102,7 +102,7 @@ func (s *State) KeepUp() (flush bool) {
 		s.env.Reached("rows were written early to free memory")
 		return true
 	}
-	return p.until != 0 || len(s.splits) > 0 || s.ReplacementDue() || p.coming != nil && p.coming.actors >= flushedActors
+	return p.until != 0 || len(s.splits) > 0 || s.ReplacementDue() || (p.coming != nil && p.coming.actors >= flushedActors)
 }
 
 // weigh updates the group's part of the node's unwritten bytes.
@@ -218,11 +218,14 @@ func (g *groupChanges) mostlyNew() bool {
 // returns some of them instead. The caller then writes only those, and calls Written with the index of Base. No
 // other write of rows may be pending.
 func (s *State) Prepare() (ahead []rows.Op) {
-	p, c := &s.progress, s.foldNext()
+	c := s.foldNext()
+	p := &s.progress
 	ahead = c.passSessions(c.sweeps(), max(s.env.PerGroup(s.env.Cfg.Limits.UnwrittenBytes), 1))
 	if ahead != nil {
 		s.env.Reached("sessions were written ahead of their entry")
-		p.until, p.ahead, p.patched = s.NextIndex(), true, sizeOf(ahead...)
+		p.until = s.NextIndex()
+		p.ahead = true
+		p.patched = sizeOf(ahead...)
 	}
 	return ahead
 }
@@ -240,7 +243,8 @@ func (s *State) foldNext() *groupChanges {
 // at NextIndex. Their applied row becomes Base, which the caller completes and adds to the write. No other
 // write of rows may be pending.
 func (s *State) Build(term uint64) []rows.Op {
-	p, c := &s.progress, s.foldNext()
+	c := s.foldNext()
+	p := &s.progress
 	index := s.NextIndex()
 	replaces := s.ReplacementDue() && p.replacement.Applied.GetIndex() == index
 	p.coming, p.writing, p.folded, p.until, p.wroteAt = nil, p.folded, 0, 0, s.env.Tick
@@ -249,7 +253,8 @@ func (s *State) Build(term uint64) []rows.Op {
 	c.expire()
 	var replacing []rows.Op
 	if replaces {
-		replacing, p.replacement, p.replacing = c.replace(p.replacement), nil, true
+		replacing = c.replace(p.replacement)
+		p.replacement, p.replacing = nil, true
 	}
 	ops := c.finish(&s.buffers.Arena)
 	if replaces {

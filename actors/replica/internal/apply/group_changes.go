@@ -45,7 +45,8 @@ type groupTotals struct {
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
 	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
-	g.next, g.kinds = proto.CloneOf(base), map[string]uint64{}
+	g.next = proto.CloneOf(base)
+	g.kinds = map[string]uint64{}
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
 	}
@@ -122,7 +123,8 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 		if c == nil {
 			continue
 		}
-		ops, c.pt.Base = c.finish(ops, arena), c.next
+		ops = c.finish(ops, arena)
+		c.pt.Base = c.next
 		if offset > 0 {
 			g.next.Others[offset-1] = rows.PutMessage(nil, c.next).Value
 		}

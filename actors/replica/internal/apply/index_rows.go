@@ -81,7 +81,8 @@ func (s *IndexSpan) Scan(from, to []byte, descending bool, visit func(key, value
 	end, _ := slices.BinarySearch(s.keys, string(to))
 	keys, scan := s.keys[first:end], s.store.Scan
 	if descending {
-		keys, scan = slices.Clone(keys), s.store.ScanBack
+		keys = slices.Clone(keys)
+		scan = s.store.ScanBack
 		slices.Reverse(keys)
 	}
 	// visitWaiting visits the unwritten rows that precede a key; with nil, all of them.

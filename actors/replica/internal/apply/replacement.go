@@ -81,8 +81,9 @@ func (c *changes) adoptExpiry(group *messages.AppliedRow) rows.Op {
 	other, err := rows.PartOf(group, int(c.pt.Offset))
 	shared.Invariant(err == nil, "group %d: %v", c.env.Group, err)
 	if EventsCut(other).After(EventsCut(c.next)) {
-		c.next.Events, c.next.EventsCutIndex, c.next.EventsCutNumber = other.GetEvents(),
-			other.GetEventsCutIndex(), other.GetEventsCutNumber()
+		c.next.Events = other.GetEvents()
+		c.next.EventsCutIndex = other.GetEventsCutIndex()
+		c.next.EventsCutNumber = other.GetEventsCutNumber()
 	}
 	from, _ := rows.EventSpan(c.space)
 	first := EventsCut(c.next).next()

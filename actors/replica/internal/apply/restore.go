@@ -73,7 +73,7 @@ func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 func AdvanceRestore(
 	p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64,
 ) (*messages.RestoreProgress, *messages.BackupChunk, error) {
-	if s.GetNumber() != p.GetNext() || p.GetComplete() || p != nil && p.GetBackup() != s.GetBackup() {
+	if s.GetNumber() != p.GetNext() || p.GetComplete() || (p != nil && p.GetBackup() != s.GetBackup()) {
 		return nil, nil, fmt.Errorf("chunk %d of the backup %s is out of order", s.GetNumber(), s.GetBackup())
 	}
 	c, err := rows.DecodeChunk(s.GetChunk())
@@ -165,9 +165,9 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	for _, row := range chunk.GetRows() {
 		parsed, err := rows.Parse(row)
 		shared.Invariant(err == nil, "parse a verified row: %v", err)
-		if parsed.Sort == "send" && c.env.Planted("restore-without-outbox") ||
-			parsed.Sort == "prepared" && c.env.Planted("restore-without-prepared") ||
-			parsed.Sort == "session" && c.env.Planted("restore-without-sessions") {
+		if (parsed.Sort == "send" && c.env.Planted("restore-without-outbox")) ||
+			(parsed.Sort == "prepared" && c.env.Planted("restore-without-prepared")) ||
+			(parsed.Sort == "session" && c.env.Planted("restore-without-sessions")) {
 			continue
 		}
 		switch v := parsed.Value.(type) {

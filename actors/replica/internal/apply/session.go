@@ -84,7 +84,8 @@ func NewSession(client string) *Session {
 
 func sessionOf(client string, row *messages.SessionRow) *Session {
 	s := NewSession(client)
-	s.Touched, s.LowWater = row.GetTouched(), row.GetLowWater()
+	s.Touched = row.GetTouched()
+	s.LowWater = row.GetLowWater()
 	for _, a := range row.GetAnswers() {
 		known := &Answer{
 			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(), Rejection: a.GetRejection(),

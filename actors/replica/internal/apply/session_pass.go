@@ -49,7 +49,7 @@ func (g *groupChanges) finishSessions(sweep bool) { g.passSessions(sweep, math.M
 func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 	p, size := &g.sessionPass, 0
 	for ; p.offset < len(g.parts); p.offset, p.from = p.offset+1, nil {
-		if c := g.parts[p.offset]; c != nil && c.discarded || !sweep && (c == nil || c.erased.Empty()) {
+		if c := g.parts[p.offset]; (c != nil && c.discarded) || (!sweep && (c == nil || c.erased.Empty())) {
 			continue
 		}
 		err := g.of(uint32(p.offset)).scanSessions(p.from, sweep, func(op rows.Op) error {
@@ -57,7 +57,8 @@ func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 				p.from = op.Key
 				return rows.ErrStop
 			}
-			ahead, size = append(ahead, op), size+sizeOf(op)
+			ahead = append(ahead, op)
+			size += sizeOf(op)
 			return nil
 		})
 		if errors.Is(err, rows.ErrStop) {
@@ -78,7 +79,8 @@ func (c *changes) scanSessions(from []byte, sweep bool, visit func(rows.Op) erro
 	if from == nil {
 		from = prefix
 	}
-	row, before := &messages.SessionRow{}, sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
+	row := &messages.SessionRow{}
+	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
 	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
 	return c.scanReadable(from, to, func(key, value []byte) error {
 		client := string(key[len(prefix):])

@@ -53,7 +53,8 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 }
 
 func TestReusingAnswersChangesNoRow(t *testing.T) {
-	want, got := NewSession("0123456789abcdef"), NewSession("0123456789abcdef")
+	want := NewSession("0123456789abcdef")
+	got := NewSession("0123456789abcdef")
 	// Requests in order, pipelined, overtaken, late and repeated, as sequence and low-water mark.
 	for i, id := range [][2]uint64{{1, 1}, {2, 2}, {3, 2}, {5, 3}, {4, 3}, {6, 6}, {2, 1}, {6, 6}, {30, 7}, {7, 7}, {31, 30}, {0, 31}} {
 		turn := &messages.Turn{

@@ -48,9 +48,13 @@ func (s *State) AtSplit() bool { return s.Splitting() && s.splits[0].Index == s.
 
 // CopyMembers copies the configuration of an applied row.
 func CopyMembers(to, from *messages.AppliedRow) {
-	to.Voters, to.VotersOutgoing, to.AutoLeave = from.GetVoters(), from.GetVotersOutgoing(), from.GetAutoLeave()
-	to.Learners, to.LearnersNext = from.GetLearners(), from.GetLearnersNext()
-	to.Peers, to.TableEpoch = from.GetPeers(), from.GetTableEpoch()
+	to.Voters = from.GetVoters()
+	to.VotersOutgoing = from.GetVotersOutgoing()
+	to.AutoLeave = from.GetAutoLeave()
+	to.Learners = from.GetLearners()
+	to.LearnersNext = from.GetLearnersNext()
+	to.Peers = from.GetPeers()
+	to.TableEpoch = from.GetTableEpoch()
 }
 
 // Divide removes the partitions that the oldest split moves from Base, which Build has just

@@ -60,7 +60,8 @@ func (mb *Member) reserveForArchive(cut uint64) int {
 // CommittedLog reports the applied entries, which the store has unless they were deleted. It returns nil while the
 // report would mislead: a split is not written yet, or a recovery has reused indexes and the table does not know it.
 func (mb *Member) CommittedLog(confirmed int64) *messages.CommittedLog {
-	table, limits := mb.env.Table(), &mb.env.Cfg.Limits
+	table := mb.env.Table()
+	limits := &mb.env.Cfg.Limits
 	if mb.state.Splitting() || mb.state.Base.GetTableEpoch() > table.GetEpoch() {
 		return nil
 	}

@@ -24,7 +24,8 @@ func (mb *Member) applyConfChange(e *pb.Entry) {
 	}
 	mb.roster.keepFormer(e.GetIndex())
 	mb.roster.peers.learnAll(context.GetAdded())
-	mb.roster.conf.state, mb.roster.conf.changedAt = mb.raft.ApplyConfChange(cc), e.GetIndex()
+	mb.roster.conf.state = mb.raft.ApplyConfChange(cc)
+	mb.roster.conf.changedAt = e.GetIndex()
 	mb.roster.conf.epoch = max(mb.roster.conf.epoch, context.GetEpoch())
 	mb.state.WriteSoon()
 	mb.forgetFormerMembers()

@@ -37,7 +37,7 @@ func (ro *roster) skipsForSpace(id uint64) bool {
 
 // blockingDisks names the nodes whose full disks make this master reject writes.
 func (ro *roster) blockingDisks() []string {
-	if !ro.host.Network.AnyDiskFull() && !ro.env.DiskFull() || ro.majorityHasSpace() {
+	if (!ro.host.Network.AnyDiskFull() && !ro.env.DiskFull()) || ro.majorityHasSpace() {
 		return nil
 	}
 	table := ro.env.Table()

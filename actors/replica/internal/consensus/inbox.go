@@ -62,7 +62,8 @@ func (mb *Member) Work() {
 	for _, w := range written {
 		mb.finish(w)
 	}
-	in.messages, in.written = recycle(arrived, in.messages), recycle(written, in.written)
+	in.messages = recycle(arrived, in.messages)
+	in.written = recycle(written, in.written)
 	mb.Advance()
 }
 

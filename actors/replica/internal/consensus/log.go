@@ -52,7 +52,8 @@ type Log struct {
 
 // LoadLog reads a log. It also returns the entries that it has loaded into memory.
 func LoadLog(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
-	truncated, conf := meta.Truncated, ConfStateOf(meta.Applied)
+	truncated := meta.Truncated
+	conf := ConfStateOf(meta.Applied)
 	l := &Log{
 		Last: truncated.GetIndex(), Kept: truncated.GetKept(),
 		env: env, tail: raft.NewMemoryStorage(), term: meta.Hard.GetTerm(), vote: meta.Hard.GetVote(),
@@ -70,7 +71,8 @@ func LoadLog(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 			return rows.Corrupt("log",
 				rows.LogKey(env.Group.First(), e.GetIndex()), fmt.Errorf("entry %d follows entry %d", e.GetIndex(), l.Last))
 		}
-		entries, l.Last = append(entries, e), e.GetIndex()
+		entries = append(entries, e)
+		l.Last = e.GetIndex()
 		return nil
 	})
 	if err != nil {
@@ -123,7 +125,8 @@ func (l *Log) HardState(commit uint64) rows.Op {
 
 // Append adds entries, which replace the entries with the same or later indexes.
 func (l *Log) Append(ops []rows.Op, entries []*pb.Entry) []rows.Op {
-	g, last := l.env.Group, entries[len(entries)-1].GetIndex()
+	g := l.env.Group
+	last := entries[len(entries)-1].GetIndex()
 	if last < l.Last {
 		l.env.Reached("entries of a dead term were removed")
 		// Entries of an earlier term remain after the new entries. Remove them, or a restart would load them.
@@ -162,7 +165,10 @@ func (l *Log) Install(s *pb.Snapshot) {
 	err := l.tail.ApplySnapshot(s)
 	shared.Invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
 	l.measure()
-	l.Last, l.Kept, l.floor, l.written = meta.GetIndex(), nil, entryID{meta.GetIndex(), meta.GetTerm()}, meta
+	l.Last = meta.GetIndex()
+	l.Kept = nil
+	l.floor = entryID{meta.GetIndex(), meta.GetTerm()}
+	l.written = meta
 }
 
 // timeSearch limits the newest entries that NewestTime searches.

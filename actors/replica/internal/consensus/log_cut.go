@@ -57,12 +57,14 @@ func (l *Log) Trim(keep int) (ops []rows.Op, deleted uint64) {
 // truncate returns the operations that start the log after index, and delete the entries in [from, gone] from
 // the store.
 func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64) {
-	g, goneTerm := l.env.Group.First(), uint64(0)
+	g := l.env.Group.First()
+	goneTerm := uint64(0)
 	if gone >= from {
 		var err error
 		goneTerm, err = l.Term(gone)
 		if err != nil { // the entry is damaged, so the log can't start after it
-			l.Kept, gone, goneTerm = nil, index, l.TermOf(index)
+			goneTerm = l.TermOf(index)
+			l.Kept, gone = nil, index
 		}
 	}
 	truncated := &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept}
@@ -160,7 +162,7 @@ func (l *Log) BytesAfter(index uint64) int {
 // Has reports whether the store may have an entry, or an earlier one.
 func (l *Log) Has(index uint64) bool {
 	// After a restart, the floor is the oldest kept entry.
-	return index > l.floor.index || index == l.floor.index && len(l.Kept) > 0
+	return index > l.floor.index || (index == l.floor.index && len(l.Kept) > 0)
 }
 
 // Purge deletes the entries up to an index, whose rows must be written.

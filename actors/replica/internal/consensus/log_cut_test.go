@@ -14,12 +14,13 @@ func TestKeptLogIsBounded(t *testing.T) {
 		oldest, cut, bytes := uint64(11), uint64(10), map[uint64]int{} // by the entry cut up to
 		for range rapid.IntRange(1, 100).Draw(t, "cuts") {
 			limit := rapid.SampledFrom([]int{0, 100, 1000, 1000, 1000}).Draw(t, "limit")
-			first, size := cut+1, rapid.IntRange(1, 300).Draw(t, "bytes")
+			first := cut + 1
+			size := rapid.IntRange(1, 300).Draw(t, "bytes")
 			cut += uint64(rapid.IntRange(1, 9).Draw(t, "entries"))
 			bytes[cut] = size
 			from, gone := l.keep(limit, first, cut, size)
 			if gone >= from {
-				if from > oldest && from != 1 || gone < oldest {
+				if (from > oldest && from != 1) || gone < oldest {
 					t.Fatalf("entries %d to %d are deleted, and the oldest one is %d", from, gone, oldest)
 				}
 				oldest = gone + 1
@@ -30,7 +31,7 @@ func TestKeptLogIsBounded(t *testing.T) {
 					left += size
 				}
 			}
-			if left > limit || limit == 0 && oldest != cut+1 {
+			if left > limit || (limit == 0 && oldest != cut+1) {
 				t.Fatalf("%d bytes are kept from entry %d to %d, and the limit is %d", left, oldest, cut, limit)
 			}
 			if limit == 1000 && left+size < limit-limit/keptParts-300 && oldest > 11 && gone == cut {

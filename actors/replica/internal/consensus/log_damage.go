@@ -17,7 +17,8 @@ import (
 // an error.
 func loadLogAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	l, entries, err := LoadLog(env, meta)
-	g, applied := env.Group.First(), meta.Applied.GetIndex()
+	g := env.Group.First()
+	applied := meta.Applied.GetIndex()
 	if d, damaged := rows.AsDamage(err); !damaged || !d.Overlaps(rows.LogKey(g, 0), rows.LogKey(g, applied+1)) {
 		return l, entries, err
 	}
@@ -29,7 +30,8 @@ func loadLogAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 // older entries are damaged, it drops all entries that are only in the store, and a slave that lacks them gets
 // a snapshot.
 func (l *Log) Repair(d rows.Damage) (ops []rows.Op) {
-	g, first := l.env.Group, l.Start()+1
+	g := l.env.Group
+	first := l.Start() + 1
 	if start, _ := rows.LogSpan(g.First()); len(l.Kept) > 0 && d.Overlaps(start, rows.LogKey(g.First(), first)) {
 		ops = l.Purge(l.Start())
 	}
@@ -39,7 +41,8 @@ func (l *Log) Repair(d rows.Damage) (ops []rows.Op) {
 			return bytes.Compare(rows.LogKey(g.First(), first+uint64(i)), key) >= 0
 		}))
 	}
-	if from, to := at(d.From), at(d.To); from < to {
+	from := at(d.From)
+	if to := at(d.To); from < to {
 		entries, err := l.tail.Entries(from, to, math.MaxInt64)
 		shared.Invariant(err == nil, "read the tail of the log: %v", err)
 		for _, e := range entries {

@@ -51,7 +51,8 @@ func spliceEntry(g protocol.GroupID, e *pb.Entry) rows.Op {
 	if len(data) <= rows.SpliceBytes {
 		return PutEntry(g, e)
 	}
-	key, head := rows.LogKey(g.First(), e.GetIndex()), rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
+	key := rows.LogKey(g.First(), e.GetIndex())
+	head := rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
 	if rows.HasLargeTurn(data) {
 		return rows.Op{Kind: rows.Put, Key: key, Value: head, Splice: &rows.Splice{At: len(head), Data: data}}
 	}
@@ -128,7 +129,10 @@ func ConfStateOf(a *messages.AppliedRow) *pb.ConfState {
 
 // WithConfState puts a configuration into an applied row, and returns the row.
 func WithConfState(a *messages.AppliedRow, cs *pb.ConfState) *messages.AppliedRow {
-	a.Voters, a.Learners = cs.GetVoters(), cs.GetLearners()
-	a.VotersOutgoing, a.LearnersNext, a.AutoLeave = cs.GetVotersOutgoing(), cs.GetLearnersNext(), cs.GetAutoLeave()
+	a.Voters = cs.GetVoters()
+	a.Learners = cs.GetLearners()
+	a.VotersOutgoing = cs.GetVotersOutgoing()
+	a.LearnersNext = cs.GetLearnersNext()
+	a.AutoLeave = cs.GetAutoLeave()
 	return a
 }

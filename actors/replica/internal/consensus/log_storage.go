@@ -74,7 +74,7 @@ func (l *Log) read(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 	size := uint64(0)
 	err := EachEntry(l.env.Cfg.Store, l.env.Group, from, func(e *pb.Entry) error {
 		size += uint64(entrySize(e))
-		if next := from + uint64(len(entries)); e.GetIndex() != next || next >= to || next > from && size > maxBytes {
+		if next := from + uint64(len(entries)); e.GetIndex() != next || next >= to || (next > from && size > maxBytes) {
 			return rows.ErrStop
 		}
 		entries = append(entries, e)

@@ -133,7 +133,8 @@ func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.Repl
 func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error {
 	mb.reader, mb.newMaster = reader, newMaster
 	if tick := mb.env.Cfg.Tick; tick != nil {
-		mb.env.Tick, mb.election.tickedTime = tick(), mb.env.Cfg.Steady()
+		mb.env.Tick = tick()
+		mb.election.tickedTime = mb.env.Cfg.Steady()
 	}
 	meta, err := ReadMeta(mb.env.Cfg.Store, mb.env.Group)
 	if err != nil {
@@ -144,7 +145,8 @@ func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error
 	if err != nil {
 		return err
 	}
-	commit, applied := meta.Commit(), meta.Applied.GetIndex()
+	commit := meta.Commit()
+	applied := meta.Applied.GetIndex()
 	if mb.env.Planted("commit-not-raised") {
 		commit = meta.Hard.GetCommit()
 	}
@@ -154,7 +156,8 @@ func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error
 	if err := log.StartAt(commit); err != nil {
 		return fmt.Errorf("group %d: %w", mb.env.Group, err)
 	}
-	mb.env.Term, mb.raft.startCommit = meta.Hard.GetTerm(), commit
+	mb.env.Term = meta.Hard.GetTerm()
+	mb.raft.startCommit = commit
 	mb.state.Reset(meta.Applied)
 	if uncommitted := slices.DeleteFunc(entries, func(e *pb.Entry) bool { return e.GetIndex() <= commit }); len(uncommitted) > 0 {
 		mb.roster.conf.noteChanges(uncommitted)

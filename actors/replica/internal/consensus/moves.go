@@ -116,7 +116,7 @@ func (mv *moves) groupState() *groupState {
 		if s.live[id] && mv.caughtUp(&p) {
 			steady[id] = mv.raft.leading.progress.steady[id] + 1
 		}
-		s.caught[id] = steady[id] >= caughtUpTicks || p.IsLearner && mv.env.Planted("promote-early")
+		s.caught[id] = steady[id] >= caughtUpTicks || (p.IsLearner && mv.env.Planted("promote-early"))
 	}
 	mv.raft.leading.progress.steady = steady
 	return s

@@ -21,14 +21,15 @@ type pendingPurge struct {
 func (mb *Member) PurgeLog(partition uint64) (purged int64) {
 	pending := mb.purges[partition]
 	pt := mb.state.PartitionAt(partition)
-	if pending == nil || pt == nil && pending.newest != math.MaxInt64 {
+	if pending == nil || (pt == nil && pending.newest != math.MaxInt64) {
 		pending = &pendingPurge{index: rows.SplitOf(mb.state.Base, partition).GetIndex(), newest: math.MaxInt64}
 		if pt != nil {
-			pending.index, pending.newest = pt.Base.GetErasures().GetIndex(), pt.Base.GetErasures().GetNewest()
+			pending.index = pt.Base.GetErasures().GetIndex()
+			pending.newest = pt.Base.GetErasures().GetNewest()
 		}
 	}
 	index := pending.index
-	if mb.state.Splitting() || index > mb.state.Stored || pt != nil && mb.receiver.incoming != nil {
+	if mb.state.Splitting() || index > mb.state.Stored || (pt != nil && mb.receiver.incoming != nil) {
 		return 0
 	}
 	if index != 0 && mb.raft.log.Has(index) {

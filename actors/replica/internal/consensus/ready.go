@@ -140,7 +140,8 @@ func (mb *Member) append(m *pb.Message) {
 	var ops []rows.Op
 	sync := false
 	if s := m.GetSnapshot(); s != nil && !raft.IsEmptySnap(s) {
-		ops, sync = mb.install(ops, s), true
+		ops = mb.install(ops, s)
+		sync = true
 		mb.loadedAt = mb.host.Disk.Next()
 		mb.reader.RowsReplaced()
 	}
@@ -150,7 +151,8 @@ func (mb *Member) append(m *pb.Message) {
 	}
 	if entries := m.GetEntries(); len(entries) > 0 {
 		mb.raft.checkCopied(entries[len(entries)-1])
-		ops, sync = mb.raft.log.Append(ops, entries), true
+		ops = mb.raft.log.Append(ops, entries)
+		sync = true
 		mb.roster.conf.noteChanges(entries)
 		mb.env.Observe(shared.EventAppend, mb.raft.log.Last, "", "")
 		done.entries = mb.raft.log.Last
@@ -177,7 +179,8 @@ func (mb *Member) append(m *pb.Message) {
 func (mb *Member) apply(entries []*pb.Entry) {
 	for _, e := range entries {
 		shared.Invariant(e.GetIndex() == mb.state.Applied+1, "entry %d applied after %d", e.GetIndex(), mb.state.Applied)
-		mb.state.Applied, mb.raft.appliedTerm = e.GetIndex(), e.GetTerm()
+		mb.state.Applied = e.GetIndex()
+		mb.raft.appliedTerm = e.GetTerm()
 		mb.observeApplied(e)
 		switch e.GetType() {
 		case pb.EntryNormal:

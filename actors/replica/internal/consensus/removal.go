@@ -48,7 +48,7 @@ func (rm *removal) ticked() {
 		rm.wait = archiveWait{}
 		return
 	}
-	if !rm.env.Every(rm.env.Cfg.Limits.CheckTicks) || !rm.muted && rm.wait.continues(rm.roster, rm.state.Applied) {
+	if !rm.env.Every(rm.env.Cfg.Limits.CheckTicks) || (!rm.muted && rm.wait.continues(rm.roster, rm.state.Applied)) {
 		return
 	}
 	if rm.muted || rm.env.Planted("remove-unasked") {

@@ -62,10 +62,11 @@ const (
 // ticked compares the repairs with the store's list of damage, and takes the next step.
 func (rp *repairer) ticked() {
 	all := rows.RecordedDamage(rp.env.Cfg.Store)
-	if len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil || rp.env.Planted("damage-forgotten") {
+	if (len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil) || rp.env.Planted("damage-forgotten") {
 		return
 	}
-	if r := rp.round; r != nil && (rp.env.Tick-r.began > roundTicks || r.answered && rp.state.Replacement() == nil && !rp.state.Writing()) {
+	if r := rp.round; r != nil &&
+		(rp.env.Tick-r.began > roundTicks || (r.answered && rp.state.Replacement() == nil && !rp.state.Writing())) {
 		if !r.answered || rp.state.Replacement() != nil {
 			rp.turn, rp.late = rp.turn+1, false
 		}
@@ -110,7 +111,9 @@ func (rp *repairer) repairLog(all []rows.Damage) {
 // follow makes the repairs match the store's list of damage.
 func (rp *repairer) follow(all []rows.Damage) {
 	from, to := rp.state.Span(rp.state.Base.GetGeneration())
-	own, before, voters := rows.DamageIn(all, from, to), rp.env.Repairs, rp.voters()
+	own := rows.DamageIn(all, from, to)
+	before := rp.env.Repairs
+	voters := rp.voters()
 	rp.env.Repairs = make(map[string]*shared.Repair, len(own))
 	var found []rows.Damage
 	for _, pt := range rp.state.Partitions() {
@@ -119,9 +122,11 @@ func (rp *repairer) follow(all []rows.Damage) {
 			r := before[string(d.From)]
 			delete(before, string(d.From))
 			if r == nil {
-				r, found = &shared.Repair{Since: rp.env.Tick}, append(found, d)
+				r = &shared.Repair{Since: rp.env.Tick}
+				found = append(found, d)
 			}
-			r.Damage, r.Lost = d, !slices.ContainsFunc(voters, func(node string) bool { return !slices.Contains(r.Lacking, node) })
+			r.Damage = d
+			r.Lost = !slices.ContainsFunc(voters, func(node string) bool { return !slices.Contains(r.Lacking, node) })
 			rp.env.Repairs[string(d.From)] = r
 		}
 	}
@@ -182,7 +187,8 @@ func (rp *repairer) request() {
 
 // answered handles a response.
 func (rp *repairer) answered(m *messages.RepairResponse) {
-	round, applied := rp.round, m.GetApplied()
+	round := rp.round
+	applied := m.GetApplied()
 	if round == nil || round.id != m.GetId() || round.answered {
 		return
 	}
@@ -218,7 +224,8 @@ func (rp *repairer) takeUnchanged(ranges []*messages.RowRange) {
 		if len(r.GetKeys()) != 1 {
 			continue
 		}
-		key, value := rows.Key(rp.state.PartitionAt(r.GetPartition()).Space, r.GetKeys()[0]), r.GetValues()[0]
+		key := rows.Key(rp.state.PartitionAt(r.GetPartition()).Space, r.GetKeys()[0])
+		value := r.GetValues()[0]
 		if !rp.env.Repairs[string(key)].Stalled(rp.env.Tick) {
 			continue
 		}
@@ -251,7 +258,7 @@ func (rp *repairer) allowsFlush() bool {
 	// The applied row gets the newest configuration, so the write must include its entry.
 	index := r.Applied.GetIndex()
 	if rp.state.Splitting() || rp.roster.conf.changedAt > index ||
-		rp.state.ReplacementDue() && rp.raft.log.TermOf(index) != r.Applied.GetTerm() {
+		(rp.state.ReplacementDue() && rp.raft.log.TermOf(index) != r.Applied.GetTerm()) {
 		rp.endRound()
 		return true
 	}

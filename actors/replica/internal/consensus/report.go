@@ -43,16 +43,18 @@ func (mb *Member) size() uint64 {
 func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 	sorted := func(ids []uint64) []uint64 { return slices.Sorted(slices.Values(ids)) }
 	cs := mb.roster.conf.state
-	rep.Voters, rep.Outgoing, rep.Learners = sorted(cs.GetVoters()), sorted(cs.GetVotersOutgoing()), sorted(cs.GetLearners())
+	rep.Voters = sorted(cs.GetVoters())
+	rep.Outgoing = sorted(cs.GetVotersOutgoing())
+	rep.Learners = sorted(cs.GetLearners())
 	rep.TableEpoch = mb.roster.placement.epoch
 	rep.Recovered = mb.roster.conf.epoch > mb.roster.placement.epoch && len(mb.roster.conf.voters()) == 1
 	progress := mb.raft.Status().Progress
 	for _, id := range mb.roster.conf.voters() {
 		p := progress[id]
-		if id == mb.env.ID || mb.roster.active(id) && p.Match+mb.env.LagAllowed() >= mb.raft.log.Last {
+		if id == mb.env.ID || (mb.roster.active(id) && p.Match+mb.env.LagAllowed() >= mb.raft.log.Last) {
 			rep.CaughtUp = append(rep.CaughtUp, id)
 		}
-		if id == mb.env.ID || mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.LagAllowed() >= mb.expectedIndex() {
+		if id == mb.env.ID || (mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.LagAllowed() >= mb.expectedIndex()) {
 			rep.Current = append(rep.Current, id)
 		}
 	}
@@ -87,7 +89,8 @@ func (mb *Member) learnerProgress(id uint64, p *tracker.Progress) *messages.Copy
 	o := mb.sender.outgoing[id]
 	switch {
 	case o != nil:
-		c.Step, c.SnapshotSent, c.SnapshotTotal = "receiving a snapshot", o.bytes, max(o.bytes, mb.size())
+		c.SnapshotTotal = max(o.bytes, mb.size())
+		c.Step, c.SnapshotSent = "receiving a snapshot", o.bytes
 		if o.away {
 			c.Step = "waiting for its node to resume a snapshot"
 		}

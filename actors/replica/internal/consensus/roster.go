@@ -262,7 +262,8 @@ func (ro *roster) withConfigurationAtIndex(a *messages.AppliedRow) {
 
 // configureFrom takes the configuration from an applied row.
 func (ro *roster) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
-	ro.conf.state, ro.conf.epoch = cs, max(ro.conf.epoch, a.GetTableEpoch())
+	ro.conf.state = cs
+	ro.conf.epoch = max(ro.conf.epoch, a.GetTableEpoch())
 	ro.peers.learnAll(a.GetPeers())
 }
 
@@ -291,7 +292,8 @@ func (ro *roster) tableChanged(t *messages.Table) bool {
 // replica cannot be replaced on its own node. If a move was canceled too late and left the
 // group in that state, it first moves back.
 func (ro *roster) destination() []*messages.ReplicaAddress {
-	before, target := ro.placement.assignment.GetReplicas(), ro.placement.assignment.GetTarget()
+	before := ro.placement.assignment.GetReplicas()
+	target := ro.placement.assignment.GetTarget()
 	if len(target) == 0 {
 		return before
 	}

@@ -12,7 +12,7 @@ import (
 // Flush submits the rows of the applied entries, as far as they fit into memory, unless such a write is pending.
 func (mb *Member) Flush() {
 	if mb.state.Writing() || !mb.repairs.allowsFlush() || mb.env.Stopped ||
-		mb.state.Applied == mb.state.Base.GetIndex() && !mb.state.ReplacementDue() || mb.env.Fails("replica.postponeRows") {
+		(mb.state.Applied == mb.state.Base.GetIndex() && !mb.state.ReplacementDue()) || mb.env.Fails("replica.postponeRows") {
 		return
 	}
 	if ahead := mb.state.Prepare(); ahead != nil {
@@ -98,7 +98,8 @@ func (mb *Member) trimLog() {
 
 // logToKeep returns how many bytes of the log up to an entry stay in the store.
 func (mb *Member) logToKeep(cut uint64) int {
-	limits, partitions := &mb.env.Cfg.Limits, mb.state.Count()
+	limits := &mb.env.Cfg.Limits
+	partitions := mb.state.Count()
 	keep := max(partitions*limits.KeptLogBytes, (partitions-1)*limits.LogBytes/historyShare)
 	if mb.memberLacks(cut) {
 		keep = max(keep, min(partitions, logSharesMax)*limits.LogBytesMax)

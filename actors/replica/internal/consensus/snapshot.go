@@ -80,7 +80,7 @@ func (s *streams) spend(bytes int) {
 type attempt struct{ term, number uint64 }
 
 func (a attempt) before(b attempt) bool {
-	return a.term < b.term || a.term == b.term && a.number < b.number
+	return a.term < b.term || (a.term == b.term && a.number < b.number)
 }
 
 // receivePiece handles a piece of a snapshot. With the last one it passes raft the message that installs the

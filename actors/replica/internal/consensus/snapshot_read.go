@@ -40,12 +40,14 @@ type piecesRead struct{}
 const piecesAhead = 4
 
 func newPieceReader(env *shared.Env, disk *pass.Disk, view rows.Snapshot, applied *messages.AppliedRow) *pieceReader {
-	read, layout := rows.ReadPiece, &messages.SnapshotChunk{Others: uint32(len(applied.GetOthers()))}
+	read := rows.ReadPiece
+	layout := &messages.SnapshotChunk{Others: uint32(len(applied.GetOthers()))}
 	if layout.GetOthers() > 0 {
 		read = rows.ReadGroupPiece
 	}
 	_, end := rows.GroupSpan(applied.GetGeneration(), env.Group.First(), rows.Count(applied))
-	limit, defect := env.Cfg.Limits.SnapshotChunkBytes, env.Planted("snapshot-without-sessions")
+	limit := env.Cfg.Limits.SnapshotChunkBytes
+	defect := env.Planted("snapshot-without-sessions")
 	lost := lostKeys(env)
 	return &pieceReader{env: env, disk: disk, view: view, read: func(from []byte) (p pieceRows) {
 		source := &withLostRows{Snapshot: view, keys: lost}
@@ -69,7 +71,8 @@ func (pr *pieceReader) take(number uint64, from []byte) (pieceRows, bool) {
 		if pr.busy {
 			return pieceRows{}, false
 		}
-		pr.ahead, pr.first = []pieceRows{pr.read(from)}, number
+		pr.ahead = []pieceRows{pr.read(from)}
+		pr.first = number
 	}
 	piece, last := pr.ahead[0], pr.ahead[len(pr.ahead)-1]
 	pr.ahead, pr.first = pr.ahead[1:], number+1
@@ -86,7 +89,8 @@ func (pr *pieceReader) readAhead(from []byte, count int) {
 	pr.disk.Background(func() {
 		for from != nil && len(pieces) < count {
 			piece := pr.read(from)
-			pieces, from = append(pieces, piece), piece.next
+			pieces = append(pieces, piece)
+			from = piece.next
 		}
 	}, func() {
 		pr.busy = false

@@ -233,7 +233,8 @@ func (sn *snapshotReceiver) acknowledge(c *messages.SnapshotChunk, number uint64
 // resumeIncoming continues a snapshot that a restart interrupted: its master may still have the stream. Other
 // rows in the next generation are removed; no third generation can have rows.
 func (sn *snapshotReceiver) resumeIncoming() error {
-	row, key := &messages.IncomingRow{}, rows.MetaKey(sn.env.Group.First(), rows.MetaIncoming)
+	row := &messages.IncomingRow{}
+	key := rows.MetaKey(sn.env.Group.First(), rows.MetaIncoming)
 	value, found, err := sn.env.Cfg.Store.Get(key)
 	if err != nil {
 		return fmt.Errorf("group %d: read the progress of a snapshot: %w", sn.env.Group, err)

@@ -285,11 +285,13 @@ func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 		sn.env.Reached("a snapshot resumed after pieces were lost")
 		sn.env.Logger.Info("resuming a snapshot",
 			"to_replica", o.to, "node", sn.roster.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
-		o.acked, o.next = a.GetNumber(), a.GetNumber()
+		o.acked = a.GetNumber()
+		o.next = a.GetNumber()
 	case a.GetNumber() < o.acked || a.GetNumber() >= o.read():
 		return // a repeated answer
 	default:
-		o.acked, o.touched = a.GetNumber()+1, sn.env.Tick
+		o.acked = a.GetNumber() + 1
+		o.touched = sn.env.Tick
 		o.next = max(o.next, o.acked)
 	}
 	if o.pieces > 0 && o.acked == o.pieces {

@@ -112,7 +112,8 @@ func TestAttemptsAreOrdered(t *testing.T) {
 	order := []attempt{{1, 1}, {1, 2}, {2, 1}, {3, 1}, {3, 9}}
 	for i, a := range order {
 		for j, b := range order {
-			if got, want := a.before(b), i < j; got != want {
+			want := i < j
+			if got := a.before(b); got != want {
 				t.Errorf("%v before %v: %v, want %v", a, b, got, want)
 			}
 		}

@@ -117,7 +117,8 @@ func (mb *Member) divide() (ops []rows.Op, done *Resized) {
 			g.Applied.Time = mb.reader.Now()
 		}
 		row := mb.replicaRow(g.ID, g.Applied)
-		ops, done.Created = append(ops, Creation(row, term, g.Applied)...), append(done.Created, row)
+		ops = append(ops, Creation(row, term, g.Applied)...)
+		done.Created = append(done.Created, row)
 	}
 	done.Row = mb.replicaRow(mb.env.Group, mb.state.Base)
 	own := []rows.Op{rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaReplica), done.Row)}

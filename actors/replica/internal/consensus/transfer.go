@@ -136,7 +136,8 @@ func (tr *transfers) abort() {
 
 // successor is the next voter on a suitable node that could take over; 0: there is none.
 func (tr *transfers) successor(suits func(node string) bool) uint64 {
-	ids, tries := tr.roster.conf.voters(), 0
+	ids := tr.roster.conf.voters()
+	tries := 0
 	if tr.raft.leading != nil {
 		tries = tr.raft.leading.kindTries
 	}

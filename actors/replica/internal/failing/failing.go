@@ -133,9 +133,11 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 		if l.byID[r.offset] == nil {
 			l.byID[r.offset] = map[string]*Record{}
 		}
-		l.byID[r.offset][w.GetId()], w.Since = r, l.env.Cfg.Clock()
+		l.byID[r.offset][w.GetId()] = r
+		w.Since = l.env.Cfg.Clock()
 	}
-	w.Reason, w.NeedsProgram = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes), reply.GetNeedsProgram()
+	w.Reason = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes)
+	w.NeedsProgram = reply.GetNeedsProgram()
 	w.Hold = reply.GetHold()
 	if !w.GetNeedsProgram() {
 		r.Failures++

@@ -24,7 +24,7 @@ func (l *List) selectedHolds(partition uint64, ask *messages.AskFailing) []*mess
 	exact := (ask.GetKey() != "" || len(ask.GetIds()) > 0) && ask.GetAction() != messages.FailingAction_FAILING_ACTION_DISCARD
 	var list []*messages.FailingWork
 	for _, h := range slices.Backward(l.env.Cfg.Crashes.Holds()) {
-		if h.Stored || h.Dismissed && !exact || l.env.Cfg.PartitionOf(h.Kind, h.Key) != partition {
+		if h.Stored || (h.Dismissed && !exact) || l.env.Cfg.PartitionOf(h.Kind, h.Key) != partition {
 			continue
 		}
 		w := &messages.FailingWork{
@@ -70,6 +70,7 @@ func (l *List) Held() []*messages.TroubledActor {
 }
 
 func (l *List) serves(h *crashes.Hold) bool {
-	partition, first := l.env.Cfg.PartitionOf(h.Kind, h.Key), l.env.Group.First()
+	partition := l.env.Cfg.PartitionOf(h.Kind, h.Key)
+	first := l.env.Group.First()
 	return partition >= first && partition-first < uint64(l.state.Count())
 }

@@ -89,7 +89,8 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 		}
 		for _, r := range all {
 			op.result.Pending++
-			r.discard, r.waiting = r.discard || discard, append(r.waiting, op)
+			r.discard = r.discard || discard
+			r.waiting = append(r.waiting, op)
 			r.Hurry()
 		}
 	}
@@ -98,7 +99,8 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 // answer ends an operation with its results so far, and the work that still fails.
 func (l *List) answer(op *operation) {
 	ask := op.req.Call.GetQuestion().GetFailing()
-	list, holds := l.selected(op.req), l.selectedHolds(l.env.PartitionOf(op.req), ask)
+	list := l.selected(op.req)
+	holds := l.selectedHolds(l.env.PartitionOf(op.req), ask)
 	limit := min(listedMax, int(ask.GetLimit()))
 	op.result.Total, op.result.Work = uint64(len(list)+len(holds)), holds[:min(len(holds), limit)]
 	for _, r := range list[:min(len(list), limit-len(op.result.GetWork()))] {

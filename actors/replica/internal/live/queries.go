@@ -94,7 +94,8 @@ func (qs *Queries) Add(req *call.Request) {
 		})
 		return
 	}
-	q, wait := qs.queryOf(req), protocol.LiveWait(c)
+	q := qs.queryOf(req)
+	wait := protocol.LiveWait(c)
 	p := longPoll{req: req, until: qs.env.Cfg.Steady() + int64(wait), after: c.GetMinIndex(), ended: wait == 0}
 	ahead := p.after > qs.state.Applied
 	qs.env.ReachedIf(ahead, "a poll was ahead of its master")
@@ -154,7 +155,9 @@ func (qs *Queries) queryOf(req *call.Request) *query {
 		qs.actors[a.id] = a
 	}
 	q := &query{key: key, actor: a}
-	qs.byKey[key], qs.all, a.queries = q, append(qs.all, q), append(a.queries, q)
+	qs.byKey[key] = q
+	qs.all = append(qs.all, q)
+	a.queries = append(a.queries, q)
 	qs.env.LiveBytes.Add(key.weight())
 	return q
 }
@@ -170,7 +173,7 @@ func (qs *Queries) Committed(e *messages.Entry, index uint64) {
 		}
 		a := qs.actors[actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}]
 		timers := len(t.GetTimers()) > 0 || t.GetState().GetDeleted()
-		if a == nil || a.changed == index && (!timers || a.timersChanged == index) {
+		if a == nil || (a.changed == index && (!timers || a.timersChanged == index)) {
 			continue
 		}
 		a.changed = index
@@ -194,7 +197,7 @@ func (qs *Queries) Tick() {
 	shrunk := map[*actor]struct{}{}
 	qs.all = slices.DeleteFunc(qs.all, func(q *query) bool {
 		qs.sweep(q, now)
-		if len(q.longPolls) > 0 || q.running || q.due || qs.env.Tick < q.used+lingerTicks && qs.hasRoom() {
+		if len(q.longPolls) > 0 || q.running || q.due || (qs.env.Tick < q.used+lingerTicks && qs.hasRoom()) {
 			return false
 		}
 		qs.forget(q)
@@ -277,7 +280,8 @@ func (qs *Queries) release(p *longPoll) {
 }
 
 func (qs *Queries) send(req *call.Request, reply *messages.Reply) {
-	reply.Partition, reply.Term = qs.env.PartitionOf(req), qs.env.Term
+	reply.Partition = qs.env.PartitionOf(req)
+	reply.Term = qs.env.Term
 	if protocol.IsLiveValue(reply) {
 		reply.MasterNode = qs.env.Cfg.NodeID
 	}

@@ -121,7 +121,9 @@ func (q *query) reply(value *messages.Reply) *messages.Reply {
 		DependsOnTime: q.byTime, DependsOnCaller: q.byCaller,
 	}
 	if value != nil {
-		r.Code, r.Payload, r.Rejection = value.GetCode(), value.GetPayload(), value.GetRejection()
+		r.Code = value.GetCode()
+		r.Payload = value.GetPayload()
+		r.Rejection = value.GetRejection()
 	}
 	return r
 }

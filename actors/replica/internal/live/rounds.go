@@ -21,13 +21,15 @@ func (qs *Queries) schedule(q *query) {
 	if q.due || q.running {
 		return
 	}
-	q.due, q.failed, q.actor.due = true, false, append(q.actor.due, q)
+	q.due, q.failed = true, false
+	q.actor.due = append(q.actor.due, q)
 	qs.markReady(q.actor)
 }
 
 func (qs *Queries) markReady(a *actor) {
 	if !a.ready && len(a.due) > 0 && a.running < roundsPerActor {
-		a.ready, qs.ready = true, append(qs.ready, a)
+		a.ready = true
+		qs.ready = append(qs.ready, a)
 		qs.env.Wake()
 	}
 }
@@ -55,7 +57,7 @@ func shift[T any](queue *[]*T) *T {
 func (q *query) nextRound() (r round) {
 	for i := range q.longPolls {
 		p := &q.longPolls[i]
-		r.evaluate = r.evaluate || !q.current() || !p.has(q) || p.ended && q.byTime
+		r.evaluate = r.evaluate || !q.current() || !p.has(q) || (p.ended && q.byTime)
 		r.confirm = r.confirm || p.needsRound > 0
 		if r.trace == nil && len(p.digest()) == 0 {
 			r.trace = p.req.Call.GetTrace()
@@ -106,8 +108,11 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	case !protocol.IsLiveValue(reply):
 		qs.fail(q, reply)
 	case r.evaluate:
-		q.digest, q.index, q.evaluated = protocol.LiveDigest(reply), reply.GetIndex(), qs.env.Tick
-		q.byTime, q.byCaller = reply.GetDependsOnTime(), reply.GetDependsOnCaller()
+		q.digest = protocol.LiveDigest(reply)
+		q.index = reply.GetIndex()
+		q.evaluated = qs.env.Tick
+		q.byTime = reply.GetDependsOnTime()
+		q.byCaller = reply.GetDependsOnCaller()
 		q.untilTimers = reply.GetCode() == messages.Code_CODE_OK && len(reply.GetPayload()) == 0 && qs.emptyUntilTimers(q)
 		qs.env.ReachedIf(!q.current(), "an actor changed while its live query ran")
 		if qs.env.Planted("live-wakeup-lost") {
@@ -137,7 +142,7 @@ func (qs *Queries) publish(q *query, r round, value *messages.Reply) {
 			p.needsRound, p.after = 0, 0
 		}
 		switch {
-		case p.needsRound > 0 || q.index < p.after || value == nil && !p.has(q):
+		case p.needsRound > 0 || q.index < p.after || (value == nil && !p.has(q)):
 			again = true
 			return true
 		case !p.has(q):
@@ -159,7 +164,7 @@ func (qs *Queries) publish(q *query, r round, value *messages.Reply) {
 // panicked), and the next sweep retries for them.
 func (qs *Queries) fail(q *query, reply *messages.Reply) {
 	passes := reply.GetCode() == messages.Code_CODE_OVERLOADED ||
-		reply.GetCode() == messages.Code_CODE_FAILED && reply.GetRetryAfterMs() > 0
+		(reply.GetCode() == messages.Code_CODE_FAILED && reply.GetRetryAfterMs() > 0)
 	again := false
 	q.keep(func(p *longPoll) bool {
 		switch {

@@ -15,10 +15,12 @@ func BenchmarkEncode(b *testing.B) {
 	counts, items, list := map[string]int64{}, map[int64]*statepb.Item{}, []*statepb.Item{}
 	for i := range int64(200) {
 		item := &statepb.Item{Name: fmt.Sprintf("item-%06d", i), Count: 1, Price: 100 * i}
-		counts[item.Name], items[i], list = 1, item, append(list, item)
+		counts[item.Name], items[i] = 1, item
+		list = append(list, item)
 	}
-	small, ascii, greek := &statepb.Item{}, &statepb.Item{Name: strings.Repeat("a", 64<<10)},
-		&statepb.Item{Name: strings.Repeat("α", 32<<10)}
+	small := &statepb.Item{}
+	ascii := &statepb.Item{Name: strings.Repeat("a", 64<<10)}
+	greek := &statepb.Item{Name: strings.Repeat("α", 32<<10)}
 	for _, c := range []struct {
 		name   string
 		state  proto.Message

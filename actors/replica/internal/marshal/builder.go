@@ -89,7 +89,7 @@ func hasMaps(d protoreflect.MessageDescriptor, seen map[protoreflect.FullName]bo
 	}
 	seen[d.FullName()] = true
 	for i := range d.Fields().Len() {
-		if fd := d.Fields().Get(i); fd.IsMap() || fd.Message() != nil && hasMaps(fd.Message(), seen) {
+		if fd := d.Fields().Get(i); fd.IsMap() || (fd.Message() != nil && hasMaps(fd.Message(), seen)) {
 			return true
 		}
 	}
@@ -184,7 +184,8 @@ func (b builder) oneof(s generatedStruct, od protoreflect.OneofDescriptor) (fiel
 	}
 	f := field{shape: oneof, offset: in.Offset}
 	for i := range od.Fields().Len() {
-		fd, m := od.Fields().Get(i), s.empty()
+		fd := od.Fields().Get(i)
+		m := s.empty()
 		m.Set(fd, m.NewField(fd))
 		wrapper := reflect.ValueOf(m.Interface()).Elem().FieldByIndex(in.Index).Elem()
 		if wrapper.Kind() != reflect.Pointer || wrapper.Elem().Kind() != reflect.Struct || wrapper.Elem().NumField() != 1 {
@@ -202,7 +203,7 @@ func (b builder) oneof(s generatedStruct, od protoreflect.OneofDescriptor) (fiel
 // value describes a single value of a field, which has type t.
 func (b builder) value(fd protoreflect.FieldDescriptor, t reflect.Type) (value, bool) {
 	k, ok := kinds[fd.Kind()]
-	if !ok || t.Kind() != k.goKind || k.kind == bytesKind && t != reflect.TypeFor[[]byte]() {
+	if !ok || t.Kind() != k.goKind || (k.kind == bytesKind && t != reflect.TypeFor[[]byte]()) {
 		return value{}, false
 	}
 	v := value{tag: protowire.EncodeTag(fd.Number(), k.wire), kind: k.kind, size: t.Size()}

@@ -43,7 +43,8 @@ func Encode(m proto.Message, previous []byte) ([]byte, error) {
 // AppendField appends m as the field with this number of an enclosing message. It is Encode for a caller that has its
 // own buffer.
 func AppendField(b []byte, number protowire.Number, m proto.Message) ([]byte, error) {
-	tag, v := protowire.EncodeTag(number, protowire.BytesType), reflect.ValueOf(m)
+	tag := protowire.EncodeTag(number, protowire.BytesType)
+	v := reflect.ValueOf(m)
 	if l := layoutOf(v.Type()); l.supported {
 		var w writer
 		opened := w.open(b, tag)

@@ -35,7 +35,7 @@ func check(t *testing.T, m proto.Message, previous []byte) []byte {
 		t.Fatalf("encoded\n%.400x, want\n%.400x", got, want)
 	}
 	field, err := AppendField([]byte("before"), 3, m)
-	if (err == nil) != (wantErr == nil) || err == nil && !bytes.Equal(field, protowire.AppendBytes([]byte("before\x1a"), want)) {
+	if (err == nil) != (wantErr == nil) || (err == nil && !bytes.Equal(field, protowire.AppendBytes([]byte("before\x1a"), want))) {
 		t.Fatalf("as a field: %.400x, %v; want the content %.400x", field, err, want)
 	}
 	if !bytes.Equal(previous, kept) {
@@ -91,7 +91,8 @@ func TestUnusualValues(t *testing.T) {
 	type kinds = statepb.Kinds
 	const invalid = "\xff"
 	large := strings.Repeat("é", largeBytes)
-	signaling, negativeZero := math.Float32frombits(0x7f800001), math.Copysign(0, -1)
+	signaling := math.Float32frombits(0x7f800001)
+	negativeZero := math.Copysign(0, -1)
 	deep := &kinds{}
 	for range 3 * depthMax {
 		deep = &kinds{ToMessage: map[string]*kinds{"a": deep}}
@@ -205,7 +206,8 @@ func TestConcurrentCalls(t *testing.T) {
 	var calls sync.WaitGroup
 	for seed := range uint64(4) {
 		calls.Go(func() {
-			r, m := mutator{rand.New(rand.NewPCG(seed, 1))}, &statepb.Inventory{}
+			r := mutator{rand.New(rand.NewPCG(seed, 1))}
+			m := &statepb.Inventory{}
 			var got []byte
 			for range 50 {
 				r.change(m.ProtoReflect(), 0)
@@ -222,7 +224,8 @@ func TestConcurrentCalls(t *testing.T) {
 // FuzzEncode encodes a decoded message with any previous bytes, and again after a change.
 func FuzzEncode(f *testing.F) {
 	for seed := range uint64(8) {
-		r, m := mutator{rand.New(rand.NewPCG(seed, 2))}, &statepb.Kinds{}
+		r := mutator{rand.New(rand.NewPCG(seed, 2))}
+		m := &statepb.Kinds{}
 		var before, after []byte
 		for range 6 {
 			r.change(m.ProtoReflect(), 1)

@@ -97,7 +97,8 @@ func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Beh
 	if a == nil {
 		as.makeRoom()
 		if !as.listed {
-			as.host.active, as.listed = append(as.host.active, as), true
+			as.host.active = append(as.host.active, as)
+			as.listed = true
 		}
 		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}

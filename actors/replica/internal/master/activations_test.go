@@ -11,7 +11,9 @@ import (
 // Counters stay exact in any order of turns, passivations and writes of rows.
 func TestActorsReturnWithTheirNewestState(t *testing.T) {
 	for seed := range uint64(100) {
-		f, rng, want := newFixture(t, shared.Limits{Activations: 2}), rand.New(rand.NewPCG(seed, 1)), map[string]int64{}
+		f := newFixture(t, shared.Limits{Activations: 2})
+		rng := rand.New(rand.NewPCG(seed, 1))
+		want := map[string]int64{}
 		for range 1 + rng.IntN(40) {
 			if rng.IntN(5) == 0 {
 				f.flush()

@@ -214,9 +214,10 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		// The requests and sends that reach a limit may wait for this transaction. Its first actor has admitted it.
 		return nil
 	}
-	pending, limit := *m.ledger.counterOf(t.req), protocol.PendingLimit(t.req.Call, m.env.Cfg.Limits.QueuedRequests)
+	pending := *m.ledger.counterOf(t.req)
+	limit := protocol.PendingLimit(t.req.Call, m.env.Cfg.Limits.QueuedRequests)
 	switch {
-	case pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):
+	case (pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id))) || m.env.Fails("replica.refuseRequest"):
 		m.env.Reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,

@@ -60,7 +60,8 @@ func (n *atomicNumbers) resume(loaded []*preparedTurn) {
 func (n *atomicNumbers) reserve(r *reservation) *messages.RequestID {
 	l := n.freeLane()
 	r.first = n.reserved + 1
-	n.reserved, l.open = n.reserved+protocol.AtomicNumbers, append(l.open, r)
+	n.reserved += protocol.AtomicNumbers
+	l.open = append(l.open, r)
 	return &messages.RequestID{Client: l.client, Sequence: r.first, LowWater: l.open[0].first}
 }
 

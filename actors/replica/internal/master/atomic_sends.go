@@ -34,7 +34,8 @@ const atomicRetryTicks = 2
 func (ts *transactions) deliver(p *preparedTurn) {
 	ts.env.At("replica.deliverAtomic")
 	sends := p.row.GetSends()
-	next, locked := sends[0], p.turn.Atomic.GetLocked()
+	next := sends[0]
+	locked := p.turn.Atomic.GetLocked()
 	cause := &messages.AtomicSend{
 		FromKind: next.GetFromKind(), FromKey: next.GetFromKey(), ReplyTo: next.GetReplyTo(), CorrelationId: next.GetCorrelationId(),
 		Locked: append(slices.Clip(locked), nameOf(p.act.ID)), Rest: sends[1:], Began: p.row.GetBegan(), GiveUp: p.giveUp,

@@ -233,7 +233,8 @@ func TestWaitingSendsLeaveTheirRequestsInTheRows(t *testing.T) {
 	a := newAlarms(t)
 	var answer []func(*messages.Reply)
 	a.env.Cfg.Submit = func(c *messages.Call, done func(*messages.Reply)) {
-		a.delivered, answer = append(a.delivered, c), append(answer, done)
+		a.delivered = append(a.delivered, c)
+		answer = append(answer, done)
 	}
 	payload := rows.PutMessage(nil, wrapperspb.Bytes(bytes.Repeat([]byte("x"), 10_000))).Value
 	a.call(&messages.Call{Kind: "alarm", Key: "sender", Method: "Mail", Payload: payload})

@@ -83,7 +83,9 @@ func (p *backupPause) find(id string, partition uint64) int {
 func (m *Master) Hold(
 	partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View),
 ) (problem string) {
-	bs, pt, limits := &m.backups, m.state.PartitionAt(partition), &m.env.Cfg.Limits
+	bs := &m.backups
+	pt := m.state.PartitionAt(partition)
+	limits := &m.env.Cfg.Limits
 	switch {
 	case m.mode.Is(shared.BlockLoading) || pt == nil:
 		return NotMaster
@@ -201,7 +203,7 @@ func (bs *backups) takeViews() {
 func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 	snapshot := bs.env.Cfg.Store.Snapshot()
 	applied, err := bs.state.AppliedIn(snapshot)
-	if err != nil || applied.GetIndex() != bs.state.Applied && !bs.env.Planted("backup-without-hold") {
+	if err != nil || (applied.GetIndex() != bs.state.Applied && !bs.env.Planted("backup-without-hold")) {
 		bs.env.CloseView(snapshot)
 		return nil
 	}
@@ -306,7 +308,8 @@ func (bs *backups) drop() {
 		// The results of turns belong to the dropped speculation, and are ignored.
 		if req, ok := message.(*call.Request); ok {
 			reply := bs.ledger.notMaster()
-			reply.Partition, reply.Term = bs.env.PartitionOf(req), bs.ledger.term
+			reply.Partition = bs.env.PartitionOf(req)
+			reply.Term = bs.ledger.term
 			req.Answer(reply)
 		}
 	}

@@ -14,8 +14,10 @@ import (
 func TestRepliesAndSendsWaitForTheCommit(t *testing.T) {
 	f := newFixture(t, shared.Limits{})
 	f.log.holdEntries = true
-	first, second := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Add", 3, 2))
-	retry, sent := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Pass", 1, 3))
+	first := f.call(command("x", "Add", 2, 1))
+	second := f.call(command("x", "Add", 3, 2))
+	retry := f.call(command("x", "Add", 2, 1))
+	sent := f.call(command("x", "Pass", 1, 3))
 	f.ticks(5)
 	if first.Reply != nil || second.Reply != nil || retry.Reply != nil || sent.Reply != nil || len(f.delivered) > 0 {
 		t.Fatalf("before the commit: replies %v, %v, %v and %v; %d sends", first, second, retry, sent, len(f.delivered))
@@ -74,7 +76,8 @@ func TestEndOfTermDropsSpeculation(t *testing.T) {
 	f := newFixture(t, shared.Limits{RoundsInFlight: 1})
 	f.call(command("x", "Add", 1, 1))
 	f.log.holdEntries = true
-	proposed, unproposed := f.call(command("x", "Add", 10, 2)), f.call(command("x", "Add", 100, 3))
+	proposed := f.call(command("x", "Add", 10, 2))
+	unproposed := f.call(command("x", "Add", 100, 3))
 	f.End()
 	if proposed.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN || unproposed.GetCode() != messages.Code_CODE_NOT_MASTER {
 		t.Errorf("got %v and %v", proposed, unproposed)
@@ -86,7 +89,8 @@ func TestEndOfTermDropsSpeculation(t *testing.T) {
 	f.log.holdEntries = false
 	f.passes()
 	// The first entry is committed, but not in the rows.
-	if retry, next := f.call(command("x", "Add", 1, 1)), f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() ||
+	retry := f.call(command("x", "Add", 1, 1))
+	if next := f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() ||
 		next.value() != 11 {
 		t.Errorf("the next master answers %v and %v", retry, next)
 	}
@@ -182,7 +186,8 @@ func TestEntriesCountAllEffects(t *testing.T) {
 		"event":        {Events: []*messages.Emitted{{Type: text}}},
 		"task":         {Works: []*messages.Work{{Payload: []byte(text)}}},
 	} {
-		if got, want := turnOverhead+otherEffectsBytes(turn), proto.Size(turn); got < want {
+		got := turnOverhead + otherEffectsBytes(turn)
+		if want := proto.Size(turn); got < want {
 			t.Errorf("%s: counted for %d bytes, and has %d", name, got, want)
 		}
 	}

@@ -63,7 +63,7 @@ func (ds *declarations) ticked() {
 	}
 	var ready []actors.ActorID
 	for id, s := range ds.actors {
-		if s.planned != ds.census || s.warnAt != 0 && s.warnAt <= ds.env.Tick {
+		if s.planned != ds.census || (s.warnAt != 0 && s.warnAt <= ds.env.Tick) {
 			ready = append(ready, id)
 		}
 	}
@@ -161,7 +161,8 @@ func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 	if err != nil {
 		return ds.env.ErrorReply(t.req.Call, rows.ReadError(err))
 	}
-	timer, b := timers.Find(stored, t.Fired), ds.env.Cfg.Behaviors[id.Kind]
+	timer := timers.Find(stored, t.Fired)
+	b := ds.env.Cfg.Behaviors[id.Kind]
 	if timer == nil || t.Fired.GetGiveUp() {
 		return nil
 	}

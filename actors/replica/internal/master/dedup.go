@@ -58,7 +58,7 @@ type dedup struct {
 func (d *dedup) check(t *turn) bool {
 	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
-	if d.env.Planted("no-dedup") || t.Delivery != nil && d.env.Planted("outbox-replayed") {
+	if d.env.Planted("no-dedup") || (t.Delivery != nil && d.env.Planted("outbox-replayed")) {
 		return true
 	}
 	s := d.sessions.get(t.pt, id.GetClient())

@@ -20,7 +20,8 @@ func outcomeOf(c *messages.Call) *messages.Call {
 }
 
 func TestFencedRequestNeverRuns(t *testing.T) {
-	f, late := newFixture(t, shared.Limits{}), command("x", "Add", 1, 1)
+	f := newFixture(t, shared.Limits{})
+	late := command("x", "Add", 1, 1)
 	f.log.holdEntries = true
 	asked := f.call(outcomeOf(late))
 	if asked.Reply != nil {

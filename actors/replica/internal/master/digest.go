@@ -69,7 +69,7 @@ func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 		case protowire.BytesType:
 			v, n := protowire.ConsumeBytes(b)
 			if len(v) == 0 || n != protowire.SizeBytes(len(v)) ||
-				f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind {
+				(f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind) {
 				return false
 			}
 			b = b[n:]

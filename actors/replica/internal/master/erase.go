@@ -18,7 +18,8 @@ const forgetMethod = "Forget"
 
 // recordErasure turns a deletion into an erasure, before it joins the open entry.
 func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
-	e.Erasure, e.Sends = &messages.Erasure{}, slices.Clip(e.GetSends())
+	e.Erasure = &messages.Erasure{}
+	e.Sends = slices.Clip(e.GetSends())
 	if i := slices.IndexFunc(e.GetSends(), func(s *messages.Send) bool { return protocol.IsPastMaps(s.GetKey()) }); i >= 0 {
 		e.Sends = append(e.Sends, rc.toOtherPartitions(e.GetSends()[i])...)
 	}

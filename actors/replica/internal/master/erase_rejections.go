@@ -45,7 +45,8 @@ func (rc *recorder) noteRejection(t *turn) {
 	if !rc.env.Writes(feature.ErasedRejections) {
 		return
 	}
-	client, b := notesSession(t.actor()), rc.pipeline.open
+	client := notesSession(t.actor())
+	b := rc.pipeline.open
 	s := rc.sessions.get(t.pt, client)
 	for _, earlier := range t.Atomic.GetLocked() {
 		number := rc.env.Cfg.PartitionOf(earlier.GetKind(), earlier.GetKey())

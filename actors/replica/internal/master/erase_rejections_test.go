@@ -41,7 +41,8 @@ func (f *fixture) wantErasedRejection(t *testing.T, retry *messages.Call) {
 
 func TestErasureReachesRejectionsAtEarlierActors(t *testing.T) {
 	for _, flushed := range []bool{false, true} {
-		f, pay := newLevel5Fixture(t), keyed(moveOf("a", "b rejects", 0), 1)
+		f := newLevel5Fixture(t)
+		pay := keyed(moveOf("a", "b rejects", 0), 1)
 		f.call(pay)
 		f.deliverAll()
 		if flushed {
@@ -60,7 +61,8 @@ func TestErasureReachesRejectionsAtEarlierActors(t *testing.T) {
 
 // The answer of an atomic send stays until its sender's next one, and that of a client while the client uses its session.
 func TestErasureReachesOldRejections(t *testing.T) {
-	f, pay := newLevel5Fixture(t), moveOf("a", "b rejects", 1)
+	f := newLevel5Fixture(t)
+	pay := moveOf("a", "b rejects", 1)
 	f.call(pay)
 	f.deliverAll()
 	for sequence := range uint64(12) {
@@ -78,7 +80,8 @@ func TestErasureReachesOldRejections(t *testing.T) {
 }
 
 func TestErasureWaitsForRejectionOnItsWay(t *testing.T) {
-	f, pay := newLevel5Fixture(t), keyed(moveOf("a", "rejects", 0), 1)
+	f := newLevel5Fixture(t)
+	pay := keyed(moveOf("a", "rejects", 0), 1)
 	f.call(pay)
 	var rejection *messages.Reply
 	arrive := f.inNetwork[0].Done

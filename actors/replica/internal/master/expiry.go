@@ -17,7 +17,7 @@ import (
 
 // expireFirst puts the deletion of an expired actor at the head of its batch.
 func (rn *runner) expireFirst(a *activation, run *turnRun) {
-	if !shared.Expires(a.Behavior) || a.damaged || run.Start != nil && run.Start.Unreadable {
+	if !shared.Expires(a.Behavior) || a.damaged || (run.Start != nil && run.Start.Unreadable) {
 		return
 	}
 	if len(run.requests) == 1 && run.requests[0].Fired.GetName() == protocol.ExpiryTimer {

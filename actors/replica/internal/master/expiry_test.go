@@ -55,7 +55,8 @@ func expiringCounter(period time.Duration) *actors.Behavior {
 
 // newExpiryFixture has the actor x, with the value 10 and the period expiryPeriod.
 func newExpiryFixture(t *testing.T) (*fixture, *messages.Table) {
-	f, table := newFixture(t, shared.Limits{}), &messages.Table{}
+	f := newFixture(t, shared.Limits{})
+	table := &messages.Table{}
 	f.env.Cfg.Table = func() *messages.Table { return table }
 	f.env.Cfg.Behaviors["counter"] = expiringCounter(expiryPeriod)
 	f.host.Turns.TaskOptions = nil // expiry needs no feature level
@@ -172,7 +173,9 @@ func TestAnswersWaitForTheCommitOfAnExpiry(t *testing.T) {
 		f, _ := newExpiryFixture(t)
 		f.now += int64(time.Hour)
 		f.log.holdEntries = true
-		first, query, second := f.call(readOf("x")), f.call(getOf("x")), f.call(readOf("x"))
+		first := f.call(readOf("x"))
+		query := f.call(getOf("x"))
+		second := f.call(readOf("x"))
 		if first.Reply != nil || query.Reply != nil || second.Reply != nil {
 			t.Fatalf("answered before the commit: %v, %v, %v", first, query, second)
 		}

@@ -102,12 +102,14 @@ func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 		Rand: rand.New(rand.NewPCG(1, 2)), Behaviors: map[string]*actors.Behavior{"counter": counter()},
 		PartitionOf: func(string, string) uint64 { return 1 },
 		Submit: func(c *messages.Call, done func(*messages.Reply)) {
-			f.delivered, f.inNetwork = append(f.delivered, c), append(f.inNetwork, &call.Request{Call: c, Done: done})
+			f.delivered = append(f.delivered, c)
+			f.inNetwork = append(f.inNetwork, &call.Request{Call: c, Done: done})
 		},
 	})
 	env := shared.NewEnv(node, 1, 1)
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
-	host, state := NewHost(node), apply.New(env, &apply.Buffers{})
+	host := NewHost(node)
+	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{})
 	f.Master = &Master{env: env, state: state, host: host, reader: query.New(env, state, f.log, &host.Turns)}
 	f.elect()

@@ -27,13 +27,15 @@ const (
 
 // stepBudget limits a step. All partitions of a node share the budget of one question.
 func (ix *indexes) stepBudget(factor int) *shared.Budget {
-	whole, shares := ix.env.Budget(), max(ix.state.ForAll(ix.env.Groups.Load()), countAhead)
+	whole := ix.env.Budget()
+	shares := max(ix.state.ForAll(ix.env.Groups.Load()), countAhead)
 	return &shared.Budget{Rows: factor * max(whole.Rows/shares, 1), Bytes: factor * max(whole.Bytes/shares, 1)}
 }
 
 // build queues the next step of an index build.
 func (ix *indexes) build(x *liveIndex) {
-	row, b := x.row, ix.pipeline.queueBatch()
+	row := x.row
+	b := ix.pipeline.queueBatch()
 	states, complete := ix.statesAfter(row.GetKind(), row.GetBuiltTo(), ix.stepBudget(1))
 	for _, key := range slices.Sorted(maps.Keys(states)) {
 		if b.bytes > ix.env.Cfg.Limits.EntryBytes {
@@ -48,7 +50,9 @@ func (ix *indexes) build(x *liveIndex) {
 	}
 	switch {
 	case complete:
-		row.Ready, row.Total, row.BuiltTo, row.CountedTo = true, row.GetBuilt(), "", ""
+		row.Ready = true
+		row.Total = row.GetBuilt()
+		row.BuiltTo, row.CountedTo = "", ""
 	case !row.GetCounted():
 		row.Counted = ix.scan(row.GetKind(), row.GetCountedTo(), ix.stepBudget(countAhead), func(key string, _ []byte) error {
 			row.CountedTo = key

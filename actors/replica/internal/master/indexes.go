@@ -77,7 +77,7 @@ func (ix *indexes) load() error {
 
 // record adds the index changes of a turn to the open entry, before its state is recorded.
 func (ix *indexes) record(a *activation, done *actors.Effects) {
-	if len(ix.all)+len(ix.missing) == 0 || !done.Deleted && !writesState(a, done) {
+	if len(ix.all)+len(ix.missing) == 0 || (!done.Deleted && !writesState(a, done)) {
 		return
 	}
 	if !done.Deleted && ix.checked != a.Behavior && feature.Indexes.InUse(ix.env.Table()) {
@@ -90,7 +90,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	existed, exists := a.version > 0 && !a.damaged, !done.Deleted
 	for _, x := range ix.all {
 		if x.row.GetKind() != a.ID.Kind || !rows.IndexCovers(x.row, a.ID.Key) ||
-			existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State) {
+			(existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State)) {
 			continue
 		}
 		if existed && !ix.env.Planted("index-entry-left") {
@@ -166,7 +166,8 @@ func (ix *indexes) create(kind string) {
 }
 
 func (ix *indexes) drop(x *liveIndex) {
-	b, kind := ix.pipeline.queueBatch(), x.row.GetKind()
+	b := ix.pipeline.queueBatch()
+	kind := x.row.GetKind()
 	ix.change(b, apply.IndexDelete, rows.IndexKey(kind, x.id), nil)
 	ix.change(b, apply.IndexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
 	ix.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())

@@ -72,7 +72,8 @@ func (ks *kinds) transferForKind() {
 // linked node serves it.
 func (ks *kinds) serveElsewhere(t *turn) bool {
 	kind := t.req.Call.GetKind()
-	successor, nodes := ks.hasSuccessor(kind), ks.programs.nodesWith(kind)
+	successor := ks.hasSuccessor(kind)
+	nodes := ks.programs.nodesWith(kind)
 	if !successor && len(nodes) == 0 {
 		return false
 	}

@@ -141,7 +141,8 @@ func (l *ledger) startFiring(partition uint64, id actors.ActorID, fired *message
 // answer ends a request.
 func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 	l.finished(req)
-	reply.Partition, reply.Term = l.env.PartitionOf(req), l.term
+	reply.Partition = l.env.PartitionOf(req)
+	reply.Term = l.term
 	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER &&
 		reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
 		reply.MasterNode = l.env.Cfg.NodeID

@@ -32,7 +32,8 @@ func (l *limiter) ask(req *call.Request) {
 	m := l.master
 	arrivedAt := m.env.Cfg.Steady()
 	m.reads.arriveQuestion(req, func() {
-		answer, offset := l.Answer(req.Call.GetQuestion().GetPermits(), arrivedAt), m.clock.SessionOffset()
+		answer := l.Answer(req.Call.GetQuestion().GetPermits(), arrivedAt)
+		offset := m.clock.SessionOffset()
 		if l.NeedsGrants() && !l.loading {
 			l.load(ringstore.Grant{Expires: arrivedAt + offset})
 		}

@@ -29,7 +29,7 @@ func (m *Master) TimersUnchanged(id actors.ActorID, from uint64) bool {
 		return false
 	}
 	b := a.timersChanged
-	return b == nil || b.index != 0 && b.index < from
+	return b == nil || (b.index != 0 && b.index < from)
 }
 
 // tickLiveQueries ends the waits of live queries. A master without a majority learns of no more changes,

@@ -51,7 +51,7 @@ func (t *turn) readLock() *messages.ReadLock { return t.req.Call.GetCause().GetL
 
 // mayLock reports whether a turn is likely to lock its actor. It is certain for a reader.
 func (a *activation) mayLock(t *turn) bool {
-	return t.Method == a.prepares && a.prepares != nil || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
+	return (t.Method == a.prepares && a.prepares != nil) || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
 }
 
 // checkQueue applies mayWait to the queue of a locked actor. It is necessary whenever a lock begins.
@@ -85,7 +85,8 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 // older reports whether the transaction of a send is older than that of a prepared turn. An actor starts one
 // transaction at a time, so the first actors break a tie.
 func older(send *messages.AtomicSend, p *preparedTurn) bool {
-	first, other := send.GetLocked()[0], nameOf(p.act.ID)
+	first := send.GetLocked()[0]
+	other := nameOf(p.act.ID)
 	if locked := p.turn.Atomic.GetLocked(); len(locked) > 0 {
 		other = locked[0]
 	}
@@ -117,7 +118,7 @@ func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
 // lock the actor, and lose the same conflict again. The sends must not always go first, or they could starve the actor's
 // other commands.
 func (a *activation) promoteWaiting(sendsToo bool) {
-	a.toFront(func(t *turn) bool { return t.Query() || sendsToo && t.Atomic != nil })
+	a.toFront(func(t *turn) bool { return t.Query() || (sendsToo && t.Atomic != nil) })
 }
 
 // frontQueries moves the queries that may run despite the read locks to the head of the queue, and counts them.
@@ -145,7 +146,8 @@ func (a *activation) toFront(selects func(*turn) bool) (n int) {
 // addReadLock locks an actor whose query has just run, and returns the lock's ID.
 func (rn *runner) addReadLock(a *activation, ask *messages.ReadLock) uint64 {
 	if !a.readLocked {
-		a.readLocked, rn.readLocked = true, append(rn.readLocked, a)
+		a.readLocked = true
+		rn.readLocked = append(rn.readLocked, a)
 	}
 	lease := time.Duration(ask.GetLeaseMs()) * time.Millisecond
 	lock := readLock{id: rn.env.Cfg.Rand.Uint64() | 1, began: ask.GetBegan(), until: rn.env.Tick + 1 + uint64(lease/rn.env.Cfg.Limits.Tick)}

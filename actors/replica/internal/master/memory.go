@@ -18,7 +18,8 @@ func (as *activations) weigh(a *activation) {
 
 // setTimers replaces the timers of an activation.
 func (a *activation) setTimers(list []*messages.TimerChange) {
-	a.timers, a.timerBytes = list, shared.TimerBytes(list)
+	a.timers = list
+	a.timerBytes = shared.TimerBytes(list)
 }
 
 // loadTimers reads the timers of an actor that is not warm.

@@ -128,7 +128,8 @@ func (n *newerActors) scanPage(k *newerKind) int {
 	}
 	for _, a := range list.GetActors() {
 		if a.GetBehaviorVersion() > n.env.Cfg.Behaviors[k.name].Version() {
-			s.count, s.version = s.count+1, max(s.version, a.GetBehaviorVersion())
+			s.count++
+			s.version = max(s.version, a.GetBehaviorVersion())
 		}
 	}
 	k.count, k.version = max(k.count, s.count), max(k.version, s.version)

@@ -87,7 +87,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	unknown := s.Touched == 0 && !s.seen
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())
 	tooOld := ask.GetAgeMs() > uint64(d.env.Cfg.Limits.SessionTTL)/1e6
-	if passed || unknown && id.GetLowWater() > 1 || tooOld {
+	if passed || (unknown && id.GetLowWater() > 1) || tooOld {
 		// A master that was cut off may not know what its successor does.
 		d.reads.arriveQuestion(req, func() {
 			forgotten := &messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}

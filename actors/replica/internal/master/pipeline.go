@@ -122,7 +122,8 @@ func newPipeline(env *shared.Env, term uint64, partitions int) *pipeline {
 
 // addTurn adds a turn to the open batch.
 func (p *pipeline) addTurn(e *messages.Turn) {
-	p.open.entry.Turns, p.newest[e.GetOffset()] = append(p.open.entry.Turns, e), p.open
+	p.open.entry.Turns = append(p.open.entry.Turns, e)
+	p.newest[e.GetOffset()] = p.open
 }
 
 // closeOpen queues the open batch, and opens the next one.

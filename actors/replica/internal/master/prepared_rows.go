@@ -23,7 +23,9 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 		Cause: c.GetCause(), Caller: c.GetCaller(), DurationUs: t.tookMicroseconds(),
 	}
 	if t.session != nil {
-		e.Request, e.Digest, e.Content = c.GetRequest(), t.digest, t.storedContent()
+		e.Request = c.GetRequest()
+		e.Digest = t.digest
+		e.Content = t.storedContent()
 	}
 	if in := t.Atomic; in != nil {
 		e.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{
@@ -93,7 +95,9 @@ func (l *ledger) startPrepared(stored apply.Prepared) *turn {
 	l.started(req)
 	t := l.newTurn(req)
 	t.Method = &actors.Method{Kind: e.GetKind(), Name: e.GetMethod()}
-	t.digest, t.canonical = e.GetDigest(), cmp.Or(e.GetContent(), e.GetDigest())
-	t.began, t.took = stored.GetBegan(), time.Duration(e.GetDurationUs())*time.Microsecond
+	t.digest = e.GetDigest()
+	t.canonical = cmp.Or(e.GetContent(), e.GetDigest())
+	t.began = stored.GetBegan()
+	t.took = time.Duration(e.GetDurationUs()) * time.Microsecond
 	return t
 }

@@ -76,7 +76,7 @@ func (p programs) versionOf(node, kind string) uint64 {
 func (p programs) lacks(node string, kinds []string, kind string) bool {
 	version := p.versionOf(node, kind)
 	return !actors.ReservedKind(kind) &&
-		(!slices.Contains(kinds, kind) || version > 0 && version < p.node.Cfg.Behaviors[kind].Version())
+		(!slices.Contains(kinds, kind) || (version > 0 && version < p.node.Cfg.Behaviors[kind].Version()))
 }
 
 // servesMore reports whether another node has a kind, or a version of it, that this node lacks, and also

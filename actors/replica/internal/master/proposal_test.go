@@ -28,7 +28,7 @@ func TestEncodesAsProtobufDoes(t *testing.T) {
 	check := func(name string, e *messages.Entry) {
 		want, wantErr := proto.Marshal(e)
 		got, err := enc.Encode(e)
-		if (err == nil) != (wantErr == nil) || err == nil && !bytes.Equal(got, want) {
+		if (err == nil) != (wantErr == nil) || (err == nil && !bytes.Equal(got, want)) {
 			t.Errorf("%s: got %.80x, %v; want %.80x, %v", name, got, err, want, wantErr)
 		}
 		if after, _ := proto.Marshal(e); !bytes.Equal(after, want) {

@@ -114,7 +114,8 @@ func (rs *reads) arriveQuestion(req *call.Request, ask func()) *read {
 
 // holdReply keeps the reply of a query that ran until it is safe to send.
 func (rs *reads) holdReply(rd *read, g gatedReply) {
-	rd.executed, rd.gated, rd.saw = true, g, rs.pipeline.newest[rs.ledger.partOf(g.req).Offset]
+	rd.saw = rs.pipeline.newest[rs.ledger.partOf(g.req).Offset]
+	rd.executed, rd.gated = true, g
 	if rd.saw != nil {
 		rd.saw.urgent = true
 	}
@@ -139,7 +140,8 @@ func (rs *reads) startCheck() {
 		rs.env.Reached("a majority was asked before it had answered")
 	}
 	count := len(rs.arrived)
-	rs.asked, rs.arrived = append(rs.asked, rs.arrived...), nil
+	rs.asked = append(rs.asked, rs.arrived...)
+	rs.arrived = nil
 	rs.sendCheck(count)
 }
 

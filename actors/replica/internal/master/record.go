@@ -89,10 +89,12 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		recordSubscription(rc.env, e, before, a.state)
 	}
 	if feature.TurnDetails.InUse(rc.env.Table()) {
-		e.DurationUs, e.Caller = t.tookMicroseconds(), t.req.Call.GetCaller()
+		e.DurationUs = t.tookMicroseconds()
+		e.Caller = t.req.Call.GetCaller()
 	}
 	if s := done.Spans; s != nil {
-		rc.pipeline.open.spans, t.untracedTimers = append(rc.pipeline.open.spans, s.Finished...), s.UntracedTimers
+		rc.pipeline.open.spans = append(rc.pipeline.open.spans, s.Finished...)
+		t.untracedTimers = s.UntracedTimers
 	}
 	rc.appendTurn(t, e, reply, size, done)
 }
@@ -124,7 +126,7 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 // that lists show it. So does an actor with tasks, if an older version of its behavior must not run them.
 func writesState(a *activation, done *actors.Effects) bool {
 	return done.Changed ||
-		a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
+		(a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || (len(done.Works) > 0 && a.Behavior.Version() > 1)))
 }
 
 // warnTicks is the least time between two warnings of a group about large states: ten seconds by default.
@@ -190,7 +192,8 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		rc.tasks.CancelAll(t.pt, e)
 	}
 	if t.session != nil {
-		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest
+		e.Request = t.req.Call.GetRequest()
+		e.Digest = t.digest
 		e.Content = t.storedContent()
 		s := t.session
 		t.leaveSession()
@@ -198,7 +201,8 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	}
 	rc.pipeline.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)
-	b.otherEffects, b.urgent = b.otherEffects || apply.HasOtherEffects(e), b.urgent || !t.slow
+	b.otherEffects = b.otherEffects || apply.HasOtherEffects(e)
+	b.urgent = b.urgent || !t.slow
 	if rc.env.Planted("ungated-reply") {
 		rc.ledger.answer(t.req, reply)
 	} else {
@@ -215,7 +219,8 @@ func (rc *recorder) appendUnanswered(t *turn, e *messages.Turn, size int) {
 	b := rc.pipeline.open
 	e.Offset = t.pt.Offset
 	rc.pipeline.addTurn(e)
-	b.bytes, b.urgent = b.bytes+len(e.GetKey())+size+turnOverhead, true
+	b.bytes = b.bytes + len(e.GetKey()) + size + turnOverhead
+	b.urgent = true
 	rc.closeIfFull()
 }
 
@@ -249,7 +254,8 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	}
 	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !rc.env.Planted("reply-lost") {
 		// The reply moves into the send: it would be in the entry twice, and only the sender reads it.
-		e.Sends, e.Reply = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply())), nil
+		e.Sends = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply()))
+		e.Reply = nil
 	}
 	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
 		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(),
@@ -267,7 +273,8 @@ func recordAtomicCause(e *messages.Turn, a *messages.AtomicSend) int {
 		e.Reply = nil
 	}
 	logged := &messages.AtomicSend{FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked(), ReplyTo: a.GetReplyTo()}
-	e.Cause, e.After = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: logged}}, a.GetAfter()
+	e.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: logged}}
+	e.After = a.GetAfter()
 	size := len(a.GetFromKey()) + len(a.GetReplyTo()) + deliveryOverhead
 	for _, name := range a.GetLocked() {
 		size += len(name.GetKind()) + len(name.GetKey()) + causeOverhead

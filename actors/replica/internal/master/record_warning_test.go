@@ -12,7 +12,8 @@ import (
 func TestManyLargeStatesDoNotFloodTheLog(t *testing.T) {
 	var log strings.Builder
 	env := shared.NewEnv(shared.NewNode(shared.Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}), 1, 1)
-	rc, state := &recorder{env: env}, make([]byte, actors.StateBytesWarn)
+	rc := &recorder{env: env}
+	state := make([]byte, actors.StateBytesWarn)
 	for env.Tick = range uint64(2 * warnTicks) {
 		rc.warnLargeState(&activation{state: state})
 	}

@@ -17,7 +17,8 @@ import (
 // A command and a query that an actor sent with ReplyTo each send one reply back, however
 // often they are delivered.
 func TestReceiverSendsItsReply(t *testing.T) {
-	f, methods := newFixture(t, shared.Limits{}), []string{"Add", "Get"}
+	f := newFixture(t, shared.Limits{})
+	methods := []string{"Add", "Get"}
 	for i, method := range methods {
 		c := command("x", method, 5, 0)
 		c.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: uint64(i + 1), LowWater: 1}
@@ -35,7 +36,8 @@ func TestReceiverSendsItsReply(t *testing.T) {
 		t.Fatalf("the receiver sent %d replies, want 2", len(f.delivered))
 	}
 	for i, c := range f.delivered {
-		count, d := &counterpb.Count{}, c.GetCause().GetDelivery()
+		count := &counterpb.Count{}
+		d := c.GetCause().GetDelivery()
 		if err := proto.Unmarshal(c.GetPayload(), count); err != nil || count.GetValue() != 5 {
 			t.Errorf("reply to %s: %v, %v; want 5", methods[i], count, err)
 		}

@@ -82,16 +82,21 @@ func (m *Master) backlog() *messages.Backlog {
 	if len(failed)+len(overdue)+len(stalled)+len(b.GetLocked())+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {
 		return nil
 	}
-	b.FailingKinds, b.OverdueKinds = slices.Sorted(maps.Keys(failed)), slices.Sorted(maps.Keys(overdue))
+	b.FailingKinds = slices.Sorted(maps.Keys(failed))
+	b.OverdueKinds = slices.Sorted(maps.Keys(overdue))
 	b.StalledKinds = slices.Sorted(maps.Keys(stalled))
 	return b
 }
 
 // Report adds what only the master knows to a replica's report, and to the figures in it.
 func (m *Master) Report(rep *messages.ReplicaReport) {
-	rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(m.env.Tick, m.active.backoffOf), m.blocked(), m.backlog()
+	rep.Troubled = m.failures.Report(m.env.Tick, m.active.backoffOf)
+	rep.Blocked = m.blocked()
+	rep.Backlog = m.backlog()
 	rep.Troubled = append(m.failing.Held(), rep.GetTroubled()...)
-	rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.pool.Len()), uint64(m.outbox.Count()), uint64(m.tasks.Len())
+	rep.LiveActors = uint64(m.active.pool.Len())
+	rep.SendsWaiting = uint64(m.outbox.Count())
+	rep.WorksOpen = uint64(m.tasks.Len())
 	for _, part := range m.ledger.parts[:m.state.Count()] {
 		rep.Turns += part.turns
 		rep.Reads += part.queries

@@ -36,13 +36,15 @@ func (m *Master) openIfRestored() {
 // Restore takes the next chunk of a backup; without a step, it only reports the progress. It calls
 // reply once: when the step is committed, or could not be.
 func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply func(*messages.RestoreState)) {
-	state, pt := &messages.RestoreState{Partition: partition}, m.state.PartitionAt(partition)
+	state := &messages.RestoreState{Partition: partition}
+	pt := m.state.PartitionAt(partition)
 	if pt == nil || !m.mode.Allows(shared.ActivityRestore) {
 		state.Elsewhere = true
 		reply(state)
 		return
 	}
-	state.Progress, state.Shut = pt.Restore, m.state.WaitsForRestore()
+	state.Progress = pt.Restore
+	state.Shut = m.state.WaitsForRestore()
 	p := pt.Restore
 	if step == nil {
 		var err error
@@ -61,7 +63,7 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 	case step.GetDiscard():
 		m.discard(pt, step, reply, state)
 		return
-	case step == nil || p.GetBackup() == step.GetBackup() && step.GetNumber() < p.GetNext():
+	case step == nil || (p.GetBackup() == step.GetBackup() && step.GetNumber() < p.GetNext()):
 		reply(state) // already applied
 		return
 	case p != nil && p.GetBackup() != step.GetBackup():

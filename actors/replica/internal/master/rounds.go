@@ -120,7 +120,8 @@ func (s *roundScheduler) startIfDue() {
 	if cfg.Workers != nil {
 		backlog = cfg.Workers.Backlog()
 	}
-	if at, now := s.plan.startsAt(backlog), cfg.Steady(); at > now {
+	at := s.plan.startsAt(backlog)
+	if now := cfg.Steady(); at > now {
 		if s.timer == nil || at < s.timer.at {
 			root, inbox, t := cfg.System.Root, s.node.Inbox, &timer{at}
 			s.timer = t

@@ -93,7 +93,7 @@ func (rn *runner) start(a *activation) {
 			return
 		}
 	}
-	if rn.awaitsTasks(a) || !a.warm && rn.awaitsState(a) {
+	if rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
 		return
 	}
 	if len(a.readLocks) > 0 && a.frontQueries() == 0 {
@@ -101,7 +101,8 @@ func (rn *runner) start(a *activation) {
 	}
 	run := rn.host.spareRuns.get()
 	run.act, run.runner = a, rn
-	run.Now, run.Seed = time.Unix(0, rn.clock.Now()), rn.env.Cfg.Rand.Uint64()
+	run.Now = time.Unix(0, rn.clock.Now())
+	run.Seed = rn.env.Cfg.Rand.Uint64()
 	if !a.warm {
 		rn.activate(a, run)
 	}
@@ -116,7 +117,8 @@ func (rn *runner) start(a *activation) {
 	rn.expireFirst(a, run)
 	run.Make(len(run.requests))
 	for i, t := range run.requests {
-		run.Turns[i].Request, run.Turns[i].Span, run.Turns[i].Trace = t.Request, t.req.Span, t.req.Call.GetTrace()
+		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
+		run.Turns[i].Trace = t.req.Call.GetTrace()
 		if i > 0 && rn.env.Planted("caller-of-batch") {
 			run.Turns[i].Caller, run.Turns[i].Claims = run.Turns[0].Caller, run.Turns[0].Claims
 		}
@@ -135,7 +137,8 @@ func (a *activation) takeBatch() (batch []*turn) {
 	} else if i := slices.IndexFunc(a.queue[:n], a.mayLock); i >= 0 {
 		n = i + 1
 	}
-	batch, a.queue = slices.Clip(a.queue[:n]), a.queue[n:]
+	batch = slices.Clip(a.queue[:n])
+	a.queue = a.queue[n:]
 	if len(a.queue) == 0 {
 		a.queue = nil
 	}
@@ -163,7 +166,9 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		a.queue = nil
 		return
 	}
-	a.state, a.version, a.changed = row.GetState(), row.GetVersion(), rn.pipeline.newest[a.pt.Offset]
+	a.state = row.GetState()
+	a.version = row.GetVersion()
+	a.changed = rn.pipeline.newest[a.pt.Offset]
 	a.timersChanged, a.activatedAt = a.changed, rn.reads.state.Applied
 	run.Start = &turns.Start{
 		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
@@ -203,9 +208,11 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 				"%s has no method %q, which its timer %q calls", a.ID.Kind, timer.GetMethod(), t.Fired.GetName())})
 			return true
 		}
-		t.Method, t.Payload = method, timer.GetPayload()
+		t.Method = method
+		t.Payload = timer.GetPayload()
 		if trace := change.GetTrace(); trace != nil && t.req.Span == nil {
-			t.req.Call.Method, t.req.Call.Trace = timer.GetMethod(), trace
+			t.req.Call.Method = timer.GetMethod()
+			t.req.Call.Trace = trace
 			rn.env.Trace(t.req)
 		}
 		return false
@@ -254,7 +261,8 @@ func (rn *runner) finished(run *turnRun) {
 		case refusal != nil:
 			rn.active.release(a)
 			rn.answerFailure(t, refusal)
-			failed, refused = append(failed, t), true
+			failed = append(failed, t)
+			refused = true
 		case !done.Ran || refused:
 			unrun = append(unrun, t)
 		case done.Panic != nil:

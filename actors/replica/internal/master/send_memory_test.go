@@ -54,7 +54,8 @@ func TestSendsBeyondTheirMemoryArriveOnce(t *testing.T) {
 			f.deliverAll()
 			f.ticks(1)
 		}
-		got, waiting := f.call(getOf("receiver")).value(), f.outbox.Waiting(actors.ActorID{Kind: "counter", Key: "0"})
+		got := f.call(getOf("receiver")).value()
+		waiting := f.outbox.Waiting(actors.ActorID{Kind: "counter", Key: "0"})
 		if got != sent || waiting != 0 || f.env.Sends.Load() != int(min(sent, 1))*itsNumbers {
 			t.Fatalf("%d of %d sends arrived; %d still wait, and %d bytes count", got, sent, waiting, f.env.Sends.Load())
 		}
@@ -128,11 +129,13 @@ func (h *hub) answer(healthy func(key string) bool) {
 	requests := h.inNetwork
 	h.inNetwork = nil
 	for _, req := range requests {
-		key, m, code := req.Call.GetKey(), &counterpb.AddRequest{}, messages.Code_CODE_OK
+		key := req.Call.GetKey()
+		m, code := &counterpb.AddRequest{}, messages.Code_CODE_OK
 		if err := proto.Unmarshal(req.Call.GetPayload(), m); err != nil {
 			h.t.Fatal(err)
 		}
-		switch d, next := req.Call.GetCause().GetDelivery(), int64(len(h.arrived[key])); {
+		next := int64(len(h.arrived[key]))
+		switch d := req.Call.GetCause().GetDelivery(); {
 		case d.GetGiveUp() != "":
 			h.gaveUp[key], code = true, messages.Code_CODE_REJECTED
 		case !healthy(key):

@@ -36,7 +36,7 @@ func (ss *sessions) trim() (flush bool) {
 			ss.drop(s)
 			continue
 		}
-		flush = flush || unwritten && s.running.Count == 0
+		flush = flush || (unwritten && s.running.Count == 0)
 		s.reused = false
 		ss.kept = append(ss.kept, s)
 	}

@@ -22,7 +22,8 @@ func TestFailedKeysLeaveNothing(t *testing.T) {
 		}
 	}
 	f.ticks(1)
-	if n, bytes := len(f.sessions.byID), f.env.Sessions.Load(); n != 0 || bytes != 0 {
+	n := len(f.sessions.byID)
+	if bytes := f.env.Sessions.Load(); n != 0 || bytes != 0 {
 		t.Errorf("%d sessions of %d bytes remain", n, bytes)
 	}
 }
@@ -60,7 +61,8 @@ func TestSessionsStayWithinTheirMemory(t *testing.T) {
 	callAll("after a failover")
 	f.flush()
 	callAll("from the rows")
-	if n, bytes := len(f.sessions.byID), f.env.Sessions.Load(); n > limit/cachedSessionBytes || bytes == 0 || bytes > limit {
+	n := len(f.sessions.byID)
+	if bytes := f.env.Sessions.Load(); n > limit/cachedSessionBytes || bytes == 0 || bytes > limit {
 		t.Errorf("%d sessions take %d bytes, want up to %d", n, bytes, limit)
 	}
 	f.End()

@@ -74,7 +74,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	if err != nil {
 		return &session{unreadable: err}
 	}
-	if stored == nil || !apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
+	if stored == nil || (!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL) {
 		stored = apply.NewSession(string(client))
 	}
 	s = &session{Session: *stored, offset: offset}

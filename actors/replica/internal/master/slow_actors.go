@@ -40,7 +40,7 @@ func (rn *runner) checkSlowActors() {
 func (rn *runner) takeFinished(run *turnRun) {
 	for end := run.Current(); run.taken < end && rn.mode.Allows(shared.ActivityRecord); run.taken++ {
 		done := &run.Turns[run.taken]
-		if done.Err != nil && done.Delivery != nil || rn.refuseEffects(run.act, run.requests[run.taken], done) != nil {
+		if (done.Err != nil && done.Delivery != nil) || rn.refuseEffects(run.act, run.requests[run.taken], done) != nil {
 			return
 		}
 		rn.env.Reached("a turn was answered while its batch ran")
@@ -87,7 +87,7 @@ func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
 	if !rn.isSlow(a) || rn.hasExpired(a) || query.GetCause().GetLock() != nil {
 		return false
 	}
-	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || len(a.queue) == 1 && a.queue[0].req.Call == query)
+	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || (len(a.queue) == 1 && a.queue[0].req.Call == query))
 	return !live.IsLongPoll(query) || !lone || a.Started+1 < rn.env.Tick
 }
 
@@ -99,7 +99,7 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
-	if a.prepared != nil || rn.hasExpired(a) || len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call) {
+	if a.prepared != nil || rn.hasExpired(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call)) {
 		return
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {

@@ -72,7 +72,8 @@ func TestReadsAfterAResetRunNoTurn(t *testing.T) {
 	}
 	s.call(command("0", "Add", 1, 0))
 	s.read()
-	if a, b := s.call(getOf("0")), s.call(getOf("1")); a.value() != 2 || b.value() != 1 {
+	a := s.call(getOf("0"))
+	if b := s.call(getOf("1")); a.value() != 2 || b.value() != 1 {
 		t.Errorf("got %v and %v, want 2 and 1", a, b)
 	}
 	if running := s.runner.stateReads.running; running != 0 {

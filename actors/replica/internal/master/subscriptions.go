@@ -23,7 +23,8 @@ const commitRound = "CommitRound"
 // the turn before its commit. The deliverer then queries the actor, which waits for the commit.
 func recordSubscription(env *shared.Env, t *messages.Turn, before, after []byte) {
 	cursor := cursorIn(after)
-	s, feed := cursor.GetSubscription(), cursor.GetFeed()
+	s := cursor.GetSubscription()
+	feed := cursor.GetFeed()
 	if t.GetMethod() == commitRound && s != nil && !s.GetChanges() {
 		return // the usual turn: it concerns neither a feed nor the deliverer
 	}
@@ -34,7 +35,7 @@ func recordSubscription(env *shared.Env, t *messages.Turn, before, after []byte)
 		t.Feed = &messages.FeedUpdate{Epoch: feed.GetEpoch(), After: feed.GetAfter(), Remove: remove}
 	}
 	// A feed delivers an erasure like any change. Many erasures would interrupt each of its reads.
-	quiet := t.GetMethod() == commitRound || t.GetMethod() == forgetMethod && s.GetChanges()
+	quiet := t.GetMethod() == commitRound || (t.GetMethod() == forgetMethod && s.GetChanges())
 	if notify := env.Cfg.Subscription; notify != nil && !quiet {
 		notify(t.GetKey())
 	}

@@ -39,7 +39,8 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 		}
 		rn.tasks.Await(a.pt)
 		rn.env.Reached("a turn waited until tasks were loaded")
-		a.behindTasks, rn.behindTasks = true, append(rn.behindTasks, a)
+		a.behindTasks = true
+		rn.behindTasks = append(rn.behindTasks, a)
 		if len(rn.behindTasks) == 1 {
 			rn.loadsLeft = rn.tasks.LoadsLeft()
 		}
@@ -53,7 +54,8 @@ func (rn *runner) startBehindTasks() {
 		return
 	}
 	waiting := rn.behindTasks
-	rn.behindTasks, rn.loadsLeft = nil, rn.tasks.LoadsLeft()
+	rn.behindTasks = nil
+	rn.loadsLeft = rn.tasks.LoadsLeft()
 	for _, a := range waiting {
 		a.behindTasks = false
 		rn.start(a)

@@ -149,14 +149,15 @@ func (ts *transactions) advance() {
 // record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
 func (ts *transactions) record(p *preparedTurn) bool {
 	a, t, why := p.act, p.turn, p.decision.rejection
-	changes := why == nil || why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && shared.Expires(a.Behavior)
+	changes := why == nil || (why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && shared.Expires(a.Behavior))
 	if changes && !a.warm && !ts.runner.loadFor(p) {
 		return false
 	}
 	ts.env.At("replica.decide")
 	ts.pipeline.makeWay(a.ID)
 	b := ts.pipeline.open
-	a.prepared, b.decided = nil, append(b.decided, p)
+	a.prepared = nil
+	b.decided = append(b.decided, p)
 	ts.usage.Add(&ts.env.Prepared, -p.weight)
 	if why != nil && !ts.env.Planted("aborted-state-kept") {
 		ts.active.release(a) // its memory has the discarded effects
@@ -278,13 +279,16 @@ func (ts *transactions) load() error {
 // loadFor reads what recorder.record needs of an actor that is not activated. It returns false while the actor's tasks
 // are not loaded, or its rows wait for a repair. The prepared state replaces one that no replica can repair.
 func (rn *runner) loadFor(p *preparedTurn) bool {
-	a, e := p.act, p.row.GetTurn()
+	a := p.act
+	e := p.row.GetTurn()
 	if rn.tasks.Loading(a.pt) && (len(p.row.GetCanceledTasks())+len(e.GetWorks()) > 0 || e.Erasure != nil) {
 		rn.tasks.Await(a.pt)
 		return false
 	}
 	row, err := rn.active.actorRow(a.pt, a.ID)
-	a.state, a.version, a.damaged = row.GetState(), row.GetVersion(), rn.env.Unrepaired(err)
+	a.state = row.GetState()
+	a.version = row.GetVersion()
+	a.damaged = rn.env.Unrepaired(err)
 	if a.damaged {
 		a.version, err = 1, nil // see activateDamaged
 	}

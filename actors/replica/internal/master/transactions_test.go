@@ -137,7 +137,8 @@ func TestTransactionSurvivesFailoverAtEachStep(t *testing.T) {
 				f.flush()
 			}
 			f.failOver()
-			retry, query := f.call(moveOf("a", "b c", 1)), f.call(getOf("a"))
+			retry := f.call(moveOf("a", "b c", 1))
+			query := f.call(getOf("a"))
 			outcome := f.call(&messages.Call{Question: &messages.Question{Question: &messages.Question_Outcome{
 				Outcome: &messages.AskOutcome{Request: moveOf("a", "", 1).GetRequest()},
 			}}})
@@ -289,7 +290,7 @@ func TestStalledTransactionPinsOneLane(t *testing.T) {
 		r := &reservation{}
 		id := n.reserve(r)
 		sameLane := string(id.GetClient()) == string(stalled.GetClient())
-		if sameLane && id.GetLowWater() != stalled.GetSequence() || id.GetSequence()-id.GetLowWater() > laneNumbersMax {
+		if (sameLane && id.GetLowWater() != stalled.GetSequence()) || id.GetSequence()-id.GetLowWater() > laneNumbersMax {
 			t.Fatalf("got %v beside the stalled %v", id, stalled)
 		}
 		r.settled = true
@@ -316,7 +317,9 @@ func TestReadLockDelaysCommands(t *testing.T) {
 	f := newTransactionFixture(t)
 	first := f.call(lockOf("a", 2))
 	write := f.call(command("a", "Add", 1, 1))
-	query, older, younger := f.call(getOf("a")), f.call(lockOf("a", 1)), f.call(lockOf("a", 3))
+	query := f.call(getOf("a"))
+	older := f.call(lockOf("a", 1))
+	younger := f.call(lockOf("a", 3))
 	if write.Reply != nil || younger.Reply != nil || query.value() != 0 || older.value() != 0 {
 		t.Fatalf("got %v, %v, %v and %v; want that only the command and the younger reader wait",
 			write.Reply, younger.Reply, query.Reply, older.Reply)
@@ -360,7 +363,8 @@ func TestLiveQueryOfASlowActorOutlastsATransaction(t *testing.T) {
 func TestReaderWaitsForASlowTransaction(t *testing.T) {
 	f := newTransactionFixture(t)
 	f.call(moveOf("a", "b", 1))
-	reader, query := f.call(lockOf("a", f.now+1)), f.call(getOf("a"))
+	reader := f.call(lockOf("a", f.now+1))
+	query := f.call(getOf("a"))
 	f.ticks(int(2 * stalledAfter / f.env.Cfg.Limits.Tick))
 	if query.GetCode() != messages.Code_CODE_OVERLOADED || reader.Reply != nil {
 		t.Fatalf("got %v and %v; want that the query is refused and the reader waits", query.Reply, reader.Reply)
@@ -383,7 +387,7 @@ func TestReaderAndTransaction(t *testing.T) {
 			transaction := f.call(moveOf("a", "b", 1))
 			a := f.call(lockOf("a", began))
 			f.deliverNext()
-			if lasted := f.unlock("b", b); lasted != readerIsOlder || !f.unlock("a", a) || lasted && a.value() != b.value() {
+			if lasted := f.unlock("b", b); lasted != readerIsOlder || !f.unlock("a", a) || (lasted && a.value() != b.value()) {
 				t.Errorf("read %v and %v; the lock of b lasted: %v", a.Reply, b.Reply, lasted)
 			}
 			f.deliverAll()
@@ -402,7 +406,8 @@ func TestLockedActorsStayWithinTheirMemory(t *testing.T) {
 	for i := range uint64(count) {
 		calls = append(calls, f.call(moveOf(fmt.Sprint(i), "b", i+1)))
 	}
-	locked, last := int64(len(f.inNetwork)), fmt.Sprint(count-1)
+	locked := int64(len(f.inNetwork))
+	last := fmt.Sprint(count - 1)
 	if got := calls[count-1]; got.GetCode() != messages.Code_CODE_OVERLOADED || f.env.Active.Load() > preparedBytesMin+8<<10 {
 		t.Fatalf("with %d locked actors in %d bytes, the last transaction got %v", locked, f.env.Active.Load(), got.Reply)
 	}

@@ -42,7 +42,7 @@ func (o *Outbox) Pump() {
 func (o *Outbox) pumpReady() {
 	for _, p := range sortedStreams(o.ready) {
 		if st := o.streams[p]; st != nil && !st.throttled {
-			st.throttled = len(o.throttled) > 0 && o.prepaid == 0 || !o.pump(st)
+			st.throttled = (len(o.throttled) > 0 && o.prepaid == 0) || !o.pump(st)
 			if st.throttled {
 				o.throttled = append(o.throttled, st)
 			}
@@ -123,7 +123,8 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
 	}
-	to, limits := st.destinationOf(s), &o.env.Cfg.Limits
+	to := st.destinationOf(s)
+	limits := &o.env.Cfg.Limits
 	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
 		return false // a receiver that does not answer would bring its whole backlog into memory
 	}
@@ -134,7 +135,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 func (o *Outbox) Tick() {
 	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
 	for p, st := range o.streams {
-		if !st.empty() && !st.throttled && (len(st.sends) > 0 || !st.starved && st.paused <= o.env.Tick) {
+		if !st.empty() && !st.throttled && (len(st.sends) > 0 || (!st.starved && st.paused <= o.env.Tick)) {
 			o.ready[p] = true
 		}
 	}
@@ -142,7 +143,8 @@ func (o *Outbox) Tick() {
 
 // deliver makes one attempt.
 func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
-	source, attempt := o.env.Group.Partition(st.id.from), &Attempt{outbox: o, stream: st, send: s, slot: slot}
+	source := o.env.Group.Partition(st.id.from)
+	attempt := &Attempt{outbox: o, stream: st, send: s, slot: slot}
 	st.lastTried = s.send.GetSequence()
 	s.attempts++
 	send, err := o.whole(st, s)

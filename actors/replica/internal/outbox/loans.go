@@ -15,7 +15,8 @@ func (o *Outbox) awaitLoan(st *stream) {
 	if st.borrows { // the row of its first send is damaged
 		o.settleLoan(st, 0)
 	} else if st.tail != nil && !st.starved {
-		st.starved, o.starved = true, append(o.starved, st)
+		st.starved = true
+		o.starved = append(o.starved, st)
 	}
 }
 
@@ -78,7 +79,8 @@ func (o *Outbox) returnToTail(st *stream) {
 	}
 	t := st.tail
 	t.count++
-	t.next, t.kind = sequence, s.send.GetKind()
+	t.next = sequence
+	t.kind = s.send.GetKind()
 	t.marked, t.markedAt = max(t.marked, sequence), s.queued
 	t.attempts, t.failures = s.attempts, uint32(s.earlierFailures)
 	if s.failure != nil {

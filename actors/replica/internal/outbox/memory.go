@@ -38,8 +38,9 @@ func (o *Outbox) hasRoom(st *stream) bool {
 	if st.borrows {
 		return false
 	}
-	half, total := o.env.Cfg.Limits.SendBytes/2, o.env.Sends.Load()
-	return total < o.env.Within(half) || total < 2*o.env.Within(half) && st.bytes < o.env.PerGroup(half)/len(o.streams)
+	half := o.env.Cfg.Limits.SendBytes / 2
+	total := o.env.Sends.Load()
+	return total < o.env.Within(half) || (total < 2*o.env.Within(half) && st.bytes < o.env.PerGroup(half)/len(o.streams))
 }
 
 // hasRoomForStream reports whether another stream may keep a send in memory for as long as it waits.

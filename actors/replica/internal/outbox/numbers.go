@@ -47,7 +47,7 @@ func (o *Outbox) startEra(id streamID, n *numbers) {
 		o.era, _ = o.env.Cfg.ClusterTime()
 	}
 	// Programs below level 5 can't handle a gap between two stored sends.
-	if o.env.Writes(feature.Histories) || o.state.Base.GetRecoveredIndex() > 0 && o.streams[id] == nil {
+	if o.env.Writes(feature.Histories) || (o.state.Base.GetRecoveredIndex() > 0 && o.streams[id] == nil) {
 		n.newest = history.Skip(n.newest, o.era)
 	}
 	n.firstOwn = n.newest + 1

@@ -54,8 +54,10 @@ func (o *Outbox) answerAll(code messages.Code) (reported [][2]uint64) {
 
 func TestReportsLeaveOutTheGap(t *testing.T) {
 	o := newMaster(ring.Level5, &messages.AppliedRow{}, 7, 8)
-	first, second := o.commitSend(), o.commitSend()
-	if got, want := o.answerAll(messages.Code_CODE_OK), [][2]uint64{{7, 8}, {first, second}}; !slices.Equal(got, want) || !o.Idle() {
+	first := o.commitSend()
+	second := o.commitSend()
+	want := [][2]uint64{{7, 8}, {first, second}}
+	if got := o.answerAll(messages.Code_CODE_OK); !slices.Equal(got, want) || !o.Idle() {
 		t.Errorf("the entry reports %v, want %v", got, want)
 	}
 }
@@ -63,7 +65,8 @@ func TestReportsLeaveOutTheGap(t *testing.T) {
 func TestReusedNumberIsNotCountedAsDelivered(t *testing.T) {
 	o := newMaster(ring.Level4, &messages.AppliedRow{}, 7, 8)
 	o.commitSend()
-	if got, want := o.answerAll(messages.Code_CODE_SESSION_EXPIRED), [][2]uint64{{7, 8}}; !slices.Equal(got, want) {
+	want := [][2]uint64{{7, 8}}
+	if got := o.answerAll(messages.Code_CODE_SESSION_EXPIRED); !slices.Equal(got, want) {
 		t.Fatalf("the entry reports %v, want %v", got, want)
 	}
 	if o.streams[streamID{0, receiver}].sends[0].failure.Reason() == "" {

@@ -39,10 +39,11 @@ func (o *Outbox) Written(index uint64) {
 // may share the original.
 func (s *outgoingSend) dropPayloads() {
 	whole := s.send
-	s.send, s.onDisk = &messages.Send{
+	s.send = &messages.Send{
 		Partition: whole.GetPartition(), Sequence: whole.GetSequence(), Kind: whole.GetKind(), Key: whole.GetKey(),
 		Method: whole.GetMethod(), FromKind: whole.GetFromKind(), FromKey: whole.GetFromKey(),
-	}, true
+	}
+	s.onDisk = true
 }
 
 // whole returns a send with its payloads. After an error, it returns the send without them.

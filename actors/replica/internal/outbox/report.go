@@ -17,7 +17,8 @@ const pendingSendsMax = 100
 // PendingOf returns the undelivered sends of an actor.
 func (o *Outbox) PendingOf(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
 	pending := &messages.PendingSends{Total: uint64(o.waiting[id])}
-	want, budget := min(o.waiting[id], pendingSendsMax), o.env.Budget()
+	want := min(o.waiting[id], pendingSendsMax)
+	budget := o.env.Budget()
 	for _, stream := range sortedStreams(o.streams) {
 		if stream.from != pt.Offset {
 			continue

@@ -105,8 +105,11 @@ func (o *Outbox) refill(st *stream) error {
 
 // readTail is refill for the sends that only the store has.
 func (o *Outbox) readTail(st *stream) error {
-	t, space, budget := st.tail, o.state.Partitions()[st.id.from].Space, o.env.Budget()
-	from, to := rows.SendKey(space, st.id.to, t.next), rows.SendKey(space, st.id.to, t.newest+1)
+	t := st.tail
+	space := o.state.Partitions()[st.id.from].Space
+	budget := o.env.Budget()
+	from := rows.SendKey(space, st.id.to, t.next)
+	to := rows.SendKey(space, st.id.to, t.newest+1)
 	err := o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		s := &messages.Send{}
 		if err := proto.Unmarshal(value, s); err != nil {
@@ -130,13 +133,15 @@ func (o *Outbox) readTail(st *stream) error {
 
 // takeFromTail moves the first send of a tail into memory.
 func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
-	t, from := st.tail, senderOf(s)
+	t := st.tail
+	from := senderOf(s)
 	if s.GetSequence() > t.marked {
 		t.marked, t.markedAt = t.newest, o.env.Tick
 	}
 	out := o.keep(st, s, index)
 	out.queued, out.attempts, out.earlierFailures = t.markedAt, t.attempts, int(t.failures)
-	t.kind, t.attempts, t.failures = s.GetKind(), 0, 0
+	t.kind = s.GetKind()
+	t.attempts, t.failures = 0, 0
 	if t.senders[from] > 0 {
 		o.waiting[from]--
 		t.senders[from]--

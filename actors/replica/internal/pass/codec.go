@@ -132,13 +132,18 @@ func (r *reader) message() (protocol.GroupID, *pb.Message) {
 	g := protocol.GroupID(r.uvarint())
 	f := &decodedMessage{kind: pb.MessageType(r.byte())}
 	flags := r.byte()
-	f.from, f.to, f.term = r.uvarint(), r.uvarint(), r.uvarint()
-	f.logTerm, f.index, f.commit = r.uvarint(), r.uvarint(), r.uvarint()
+	f.from = r.uvarint()
+	f.to = r.uvarint()
+	f.term = r.uvarint()
+	f.logTerm = r.uvarint()
+	f.index = r.uvarint()
+	f.commit = r.uvarint()
 	m := &f.m
 	m.Type, m.From, m.To, m.Term = &f.kind, &f.from, &f.to, &f.term
 	m.LogTerm, m.Index, m.Commit = &f.logTerm, &f.index, &f.commit
 	if flags&flagReject != 0 {
-		f.reject, f.hint = true, r.uvarint()
+		f.reject = true
+		f.hint = r.uvarint()
 		m.Reject, m.RejectHint = &f.reject, &f.hint
 	}
 	if flags&flagContext != 0 {
@@ -168,7 +173,9 @@ func (r *reader) entries(after uint64) []*pb.Entry {
 	entries := make([]*pb.Entry, n)
 	for i := range all {
 		f := &all[i]
-		f.term, f.index, f.kind = r.uvarint(), after+1+uint64(i), pb.EntryType(r.byte())
+		f.term = r.uvarint()
+		f.index = after + 1 + uint64(i)
+		f.kind = pb.EntryType(r.byte())
 		f.e.Term, f.e.Index, f.e.Type = &f.term, &f.index, &f.kind
 		f.e.Data = r.bytes()
 		if len(f.e.Data) > 0 && len(f.e.Data) < r.whole/copyShare {

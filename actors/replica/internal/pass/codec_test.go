@@ -90,7 +90,8 @@ func FuzzDecodeMessages(f *testing.F) {
 
 // A small entry does not keep its frame in memory.
 func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
-	small, large := make([]byte, 100), make([]byte, 10_000)
+	small := make([]byte, 100)
+	large := make([]byte, 10_000)
 	entries := func(data []byte) *pb.Message {
 		term, index, kind, to, from := uint64(3), uint64(8), pb.MsgApp, uint64(1), uint64(2)
 		return &pb.Message{

@@ -89,7 +89,8 @@ func (d *Disk) Submit() {
 		join(w.Ops)
 	}
 	d.submitted++
-	w.Done, done.number = d.notify(done), d.submitted
+	w.Done = d.notify(done)
+	done.number = d.submitted
 	d.node.At("replica.beforeSubmit")
 	d.node.Cfg.Store.Submit(w)
 	d.node.At("replica.afterSubmit")
@@ -99,7 +100,8 @@ func (d *Disk) Submit() {
 func join(ops []rows.Op) {
 	for i := range ops {
 		if op := &ops[i]; op.Splice != nil {
-			op.Value, op.Splice = slices.Concat(op.Parts()), nil
+			op.Value = slices.Concat(op.Parts())
+			op.Splice = nil
 		}
 	}
 }

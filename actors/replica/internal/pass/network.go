@@ -56,7 +56,8 @@ const (
 // Send adds a message to the frame of the node that has the replica. An idle node answers
 // heartbeats together with its own. The data of the message's entries must never change.
 func (n *Network) Send(g protocol.GroupID, node string, m *pb.Message) {
-	p, size := n.peer(node), 0
+	p := n.peer(node)
+	size := 0
 	for _, e := range m.GetEntries() {
 		size += len(e.GetData())
 	}
@@ -102,7 +103,8 @@ func (n *Network) sendFrame(p *peer) {
 
 // transmit sends a frame. Afterwards, nothing refers to its own bytes.
 func (n *Network) transmit(p *peer) {
-	cfg, m := &n.node.Cfg, &messages.RaftBatch{DiskFull: n.node.DiskFull()}
+	m := &messages.RaftBatch{DiskFull: n.node.DiskFull()}
+	cfg := &n.node.Cfg
 	if cfg.Mark != nil {
 		cfg.Mark(m)
 	}

@@ -45,7 +45,8 @@ func (r *Reader) inspect(pt *apply.Partition, id actors.ActorID, anywhere bool) 
 	}
 	locked := r.master.Locked(id)
 	if err == nil {
-		state.Sends, state.Locked = r.master.PendingSends(pt, id), locked
+		state.Sends = r.master.PendingSends(pt, id)
+		state.Locked = locked
 	} else if locked != nil && actors.CodeOf(err) == actors.CodeNotFound {
 		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
 			"%s does not exist yet; it is locked by a transaction that waits for partition %d", id, locked.GetPartition())}
@@ -58,7 +59,8 @@ func (r *Reader) inspect(pt *apply.Partition, id actors.ActorID, anywhere bool) 
 func (r *Reader) OverdueExpiry(req *call.Request) (id actors.ActorID, dues []int64) {
 	read := req.Call.GetQuestion().GetRead()
 	id = actors.ActorID{Kind: read.GetKind(), Key: read.GetKey()}
-	b, pt := r.env.Cfg.Behaviors[id.Kind], r.state.PartitionOf(req)
+	b := r.env.Cfg.Behaviors[id.Kind]
+	pt := r.state.PartitionOf(req)
 	if !shared.Expires(b) || pt == nil {
 		return id, nil
 	}

@@ -79,7 +79,8 @@ func (a *stateAge) startCheck() {
 		a.nonce = a.env.Cfg.Rand.Uint64() | 1
 	}
 	a.context++
-	a.asked, a.askedAt, a.isConfirmed = a.now(), a.env.Tick, false
+	a.asked = a.now()
+	a.askedAt, a.isConfirmed = a.env.Tick, false
 	if !a.env.Fails("replica.loseSlaveQuestion") {
 		a.log.ReadIndex(a.name())
 	}

@@ -56,7 +56,8 @@ func (s *entryScan) count() (n uint64, next []byte, err error) {
 			return false
 		}
 		s.budget.Spend(size)
-		n, next = n+1, append(next[:0], entry...)
+		n++
+		next = append(next[:0], entry...)
 		return true
 	})
 	if !stopped {
@@ -81,7 +82,8 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 				return false
 			}
 			s.budget.Spend(size)
-			hits, taken = append(hits, hit{index.Key(entry), position, size}), taken+1
+			hits = append(hits, hit{index.Key(entry), position, size})
+			taken++
 			return true
 		})
 		if err != nil {

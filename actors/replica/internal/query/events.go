@@ -62,7 +62,8 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 	// A watch starts over if its position belongs to another history, or to another cluster.
 	elsewhere := onMaster && l.state.HasLeft(&messages.LogMark{Index: a.at.Index, Time: ask.GetLogTime()})
 	if elsewhere || cut.After(a.at) {
-		a.at, a.list.Gap = cut, !l.env.Planted("gap-untold")
+		a.at = cut
+		a.list.Gap = !l.env.Planted("gap-untold")
 	}
 	err := pt.ScanEvents(a.at, a.stored)
 	if err == nil {
@@ -123,7 +124,8 @@ func (l *eventLog) eachWaiting(
 	entries := l.state.WaitingFrom(from)
 	for i := range entries {
 		c := &entries[i]
-		e, numbers := c.Effects(), map[uint32]uint32{}
+		e := c.Effects()
+		numbers := map[uint32]uint32{}
 		for _, t := range e.GetTurns() {
 			if len(t.GetEvents()) == 0 || !wants(t.GetOffset()) {
 				continue
@@ -188,7 +190,7 @@ func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
 	if a.ask.GetMaxBytes() > 0 {
 		size += eventOverhead
 	}
-	if n := len(a.list.GetEvents()); n >= a.limit || (n > 0 || a.ask.GetStrict()) && size > a.bytes {
+	if n := len(a.list.GetEvents()); n >= a.limit || ((n > 0 || a.ask.GetStrict()) && size > a.bytes) {
 		a.list.NextBytes = uint32(size)
 		return rows.ErrStop
 	}

@@ -81,7 +81,8 @@ func readBatch(
 // checkEndpoint returns a gap unless the backlog continues the checkpoint that the endpoint has reported. After a lost
 // response, that is one of the undelivered changes.
 func checkEndpoint(pt *apply.Partition, backlog *messages.FeedBacklog, ask *messages.ReadChanges) (*messages.ChangeBatch, error) {
-	at, stored := ask.GetProgress(), ask.GetCheckpoint()
+	at := ask.GetProgress()
+	stored := ask.GetCheckpoint()
 	gap := &messages.ChangeBatch{Gap: true}
 	behind := cmp.Or(cmp.Compare(stored.GetEpoch(), at.GetEpoch()), cmp.Compare(stored.GetAfter(), at.GetAfter())) < 0
 	switch {
@@ -120,7 +121,8 @@ func sizeOf(c *messages.Change) int {
 // fits reports whether the batch has room for a change. To keep the changes of a turn together, it may grow to
 // Limits.AnswerBytes.
 func (b *feedBatch) fits(c *messages.Change) bool {
-	n, size := len(b.Changes), b.bytes+sizeOf(c)
+	n := len(b.Changes)
+	size := b.bytes + sizeOf(c)
 	if n == 0 {
 		return true
 	}
@@ -129,25 +131,30 @@ func (b *feedBatch) fits(c *messages.Change) bool {
 	if b.ask.GetSplitTurn() {
 		return inTurn && !full
 	}
-	return inTurn || size <= b.limit && !full
+	return inTurn || (size <= b.limit && !full)
 }
 
 // add appends a change, or the row with a number in the copy.
 func (b *feedBatch) add(c *messages.Change, number uint64) {
 	c.Version = protocol.ChangeVersion(b.To.GetEpoch(), b.To.GetAfter(), number)
-	b.Changes, b.To.Version = append(b.Changes, c), c.GetVersion()
+	b.Changes = append(b.Changes, c)
+	b.To.Version = c.GetVersion()
 	b.bytes += sizeOf(c)
 	b.budget.Spend(sizeOf(c))
 }
 
 // copyRows continues the copy. It returns rows.ErrStop when the batch is full.
 func (b *feedBatch) copyRows() error {
-	at, now := b.To.GetCopy(), b.env.ClusterTime()
+	at := b.To.GetCopy()
+	now := b.env.ClusterTime()
 	take := func(c *messages.Change) error {
 		if !b.fits(c) {
 			return rows.ErrStop
 		}
-		at.Key, at.Bucket, at.Entry, c.Time = c.GetKey(), c.GetBucket(), c.GetEntry(), now
+		at.Key = c.GetKey()
+		at.Bucket = c.GetBucket()
+		at.Entry = c.GetEntry()
+		c.Time = now
 		at.Rows++
 		b.add(c, at.GetRows())
 		return nil

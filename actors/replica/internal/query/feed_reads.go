@@ -59,12 +59,15 @@ func (f *feedReads) answerReady() {
 		return
 	}
 	budget := f.env.Budget()
-	f.waiting = slices.DeleteFunc(f.waiting, func(rd feedRead) bool { return rd.req.Answered() || !budget.Spent() && f.answer(rd, budget) })
+	f.waiting = slices.DeleteFunc(f.waiting, func(rd feedRead) bool {
+		return rd.req.Answered() || (!budget.Spent() && f.answer(rd, budget))
+	})
 }
 
 // answer reports whether it has answered a read.
 func (f *feedReads) answer(rd feedRead, budget *shared.Budget) bool {
-	ask, pt := rd.req.Call.GetQuestion().GetChanges(), f.state.PartitionOf(rd.req)
+	ask := rd.req.Call.GetQuestion().GetChanges()
+	pt := f.state.PartitionOf(rd.req)
 	if pt == nil {
 		f.redirect(rd)
 		return true
@@ -87,7 +90,8 @@ func (f *feedReads) answer(rd feedRead, budget *shared.Budget) bool {
 }
 
 func (f *feedReads) send(rd feedRead, reply *messages.Reply) {
-	reply.Partition, reply.Term = f.env.PartitionOf(rd.req), f.env.Term
+	reply.Partition = f.env.PartitionOf(rd.req)
+	reply.Term = f.env.Term
 	if reply.GetCode() == messages.Code_CODE_OK {
 		reply.MasterNode = f.env.Cfg.NodeID
 	}

@@ -74,7 +74,8 @@ func (f *fixture) step() {
 	case !f.notified:
 		f.notified = f.state.Written(f.state.Base.GetIndex())
 	case f.state.Applied > f.state.Base.GetIndex():
-		f.submitted, f.notified = append(f.state.Build(f.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
+		f.submitted = append(f.state.Build(f.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}})
+		f.notified = false
 	}
 }
 

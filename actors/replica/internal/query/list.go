@@ -53,7 +53,8 @@ func listForClient(env *shared.Env, pt *apply.Partition, ask *messages.ListActor
 
 func (l *listing) build() (*messages.ActorList, error) {
 	pt, ask := l.pt, l.ask
-	l.limit, l.list, l.over = pageSize(ask.GetLimit()), &messages.ActorList{}, map[string]*messages.ListedActor{}
+	l.limit = pageSize(ask.GetLimit())
+	l.list, l.over = &messages.ActorList{}, map[string]*messages.ListedActor{}
 	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			if t.GetOffset() == pt.Offset && t.GetState() != nil && l.wants(t) {

@@ -48,7 +48,8 @@ func (l lookup) findActors(pt *apply.Partition, page *messages.ReadPage) (*messa
 		if err != nil || !more.GetIndex().GetReady() {
 			return found, err
 		}
-		more.Index, found.Others = nil, append(found.Others, more)
+		more.Index = nil
+		found.Others = append(found.Others, more)
 	}
 	return found, nil
 }

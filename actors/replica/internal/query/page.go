@@ -33,7 +33,8 @@ func (s *pageStates) fits(a *messages.ListedActor) bool {
 // that the index has seen, and user code could block the loop.
 func (s *pageStates) add(a *messages.ListedActor, row *messages.ActorRow) {
 	s.room -= a.GetStateBytes()
-	a.State, a.Outdated = row.GetState(), max(row.GetBehaviorVersion(), 1) < s.behavior.Version()
+	a.State = row.GetState()
+	a.Outdated = max(row.GetBehaviorVersion(), 1) < s.behavior.Version()
 }
 
 // listPage lists actors by key, with the options of a page.

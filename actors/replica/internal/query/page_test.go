@@ -68,7 +68,8 @@ func (tb *table) set(key string, values *[3]int) {
 	turn := &messages.Turn{Kind: "k", Key: key, State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}
 	if values != nil {
 		state, _ := proto.Marshal(&messages.Reply{Message: texts[values[0]], Term: uint64(values[1]), Index: uint64(values[2])})
-		turn.Version, turn.BehaviorVersion = before.GetVersion()+1, uint64(tb.rng.IntN(4))
+		turn.Version = before.GetVersion() + 1
+		turn.BehaviorVersion = uint64(tb.rng.IntN(4))
 		turn.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: state}}
 		tb.records[key] = record{
 			*values, &messages.ActorRow{State: state, Version: turn.GetVersion(), BehaviorVersion: turn.GetBehaviorVersion()},
@@ -172,7 +173,9 @@ func (tb *table) ask(page *messages.ReadPage) (listed []*messages.ListedActor, c
 // check reads all answers to a query in a random direction, and compares them with the model.
 func (tb *table) check(q actors.ListQuery, want []string) {
 	tb.t.Helper()
-	q.Kind, q.Limit, q.Descending = "k", 1+tb.rng.IntN(6), tb.rng.IntN(2) == 0
+	q.Kind = "k"
+	q.Limit = 1 + tb.rng.IntN(6)
+	q.Descending = tb.rng.IntN(2) == 0
 	q.CountOnly = tb.rng.IntN(4) == 0
 	q.States = !q.CountOnly && tb.rng.IntN(2) == 0
 	page, err := q.Question()
@@ -195,7 +198,9 @@ func (tb *table) check(q actors.ListQuery, want []string) {
 			row := tb.records[a.GetKey()].row
 			state, outdated := "", false
 			if q.States && len(row.GetState()) <= room {
-				state, outdated, room = string(row.GetState()), row.GetBehaviorVersion() < 2, room-len(row.GetState())
+				state = string(row.GetState())
+				outdated = row.GetBehaviorVersion() < 2
+				room -= len(row.GetState())
 			}
 			if string(a.GetState()) != state || a.GetOutdated() != outdated || a.GetVersion() != row.GetVersion() {
 				tb.t.Fatalf("%+v: listed %v for the row %v", q, a, row)
@@ -206,7 +211,7 @@ func (tb *table) check(q actors.ListQuery, want []string) {
 	if q.Descending {
 		slices.Reverse(got)
 	}
-	if q.CountOnly && total != uint64(len(want)) || !q.CountOnly && !slices.Equal(got, want) {
+	if (q.CountOnly && total != uint64(len(want))) || (!q.CountOnly && !slices.Equal(got, want)) {
 		tb.t.Fatalf("%+v: got %v and the count %d, want %v", q, got, total, want)
 	}
 }

@@ -122,7 +122,8 @@ func (r *Reader) Answer(req *call.Request) *messages.Reply {
 
 // answer answers from the applied state. anywhere is set if any replica may answer.
 func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
-	q, pt := req.Call.GetQuestion(), r.state.PartitionOf(req)
+	q := req.Call.GetQuestion()
+	pt := r.state.PartitionOf(req)
 	if pt == nil {
 		return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
 	}

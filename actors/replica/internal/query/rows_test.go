@@ -21,7 +21,8 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 	limits := shared.Limits{EventsKept: 40, EventTTL: int64(300e9), SessionTTL: int64(900e9), StoredReplyBytes: 30}
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			a, b := newFixture(t, limits), newFixture(t, limits)
+			a := newFixture(t, limits)
+			b := newFixture(t, limits)
 			m := &model{f: a, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			sequences := map[string]uint64{}
 			for range 200 {

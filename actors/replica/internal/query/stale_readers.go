@@ -157,12 +157,15 @@ func (rs *staleReaders) start(a *staleReader) {
 		return
 	}
 	run := &Batch{reader: a, reads: a.queue, index: rs.state.Applied, fresh: rs.stale.age.fresh}
-	run.Start, run.Now, run.Seed = a.start, time.Unix(0, rs.now()), rs.env.Cfg.Rand.Uint64()
+	run.Now = time.Unix(0, rs.now())
+	run.Start = a.start
+	run.Seed = rs.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
 		c := rd.req.Call
 		run.Turns[i].Request = turns.Request{Method: rd.method, Payload: c.GetPayload(), Caller: c.GetCaller(), Claims: c.GetClaims()}
-		run.Turns[i].Span, run.Turns[i].Trace = rd.req.Span, c.GetTrace()
+		run.Turns[i].Span = rd.req.Span
+		run.Turns[i].Trace = c.GetTrace()
 	}
 	a.queue, a.start, a.running = nil, nil, run
 	rs.pool.Start(a, rs.env.Tick)
@@ -287,7 +290,8 @@ func (rs *staleReaders) dropAll() {
 func (rs *staleReaders) ticked() {
 	limits := &rs.env.Cfg.Limits
 	for _, a := range slices.Clone(rs.pool.Running()) {
-		run, limit := a.running, turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
+		run := a.running
+		limit := turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
 		if run.Begun() {
 			run.Yield()
 		}

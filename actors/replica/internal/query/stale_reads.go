@@ -40,7 +40,7 @@ const staleTimeout = int64(5 * time.Second)
 // takesStale reports whether a call may be answered from an older state.
 func takesStale(c *messages.Call) bool {
 	q := c.GetQuestion()
-	return c.GetMaxLagMs() > 0 && q.GetFailing() == nil && (c.GetQuery() || q != nil && q.GetOutcome() == nil)
+	return c.GetMaxLagMs() > 0 && q.GetFailing() == nil && (c.GetQuery() || (q != nil && q.GetOutcome() == nil))
 }
 
 // freshFor reports whether the state shows what a request must see.
@@ -78,7 +78,8 @@ func (s *staleReads) timeoutReason(rd *staleRead) string {
 // answer sends a reply that shows the state at an index, as confirmed by a check that started at
 // fresh. index is 0 for an error.
 func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
-	reply.Partition, reply.Term = s.env.PartitionOf(rd.req), s.env.Term
+	reply.Partition = s.env.PartitionOf(rd.req)
+	reply.Term = s.env.Term
 	if index != 0 {
 		now := s.age.now()
 		if leap := s.age.clock.slept - rd.slept; leap > 0 && rd.req.Call.GetMaxLagMs() > 0 {

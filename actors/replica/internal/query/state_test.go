@@ -176,7 +176,8 @@ func (m *model) checkList() {
 			f.t.Fatal(err)
 		}
 		count += page.GetCount()
-		ask.After, more = page.GetNextAfter(), page.GetMore()
+		ask.After = page.GetNextAfter()
+		more = page.GetMore()
 	}
 	if count != uint64(len(want)) {
 		f.t.Fatalf("count of %q is %d, want %d", prefix, count, len(want))
@@ -191,7 +192,9 @@ func (m *model) checkRead() {
 	want := &messages.ActorState{}
 	a := m.actors[key]
 	if a != nil {
-		want.State, want.Version, want.BehaviorVersion = a.row.GetState(), a.row.GetVersion(), a.row.GetBehaviorVersion()
+		want.State = a.row.GetState()
+		want.Version = a.row.GetVersion()
+		want.BehaviorVersion = a.row.GetBehaviorVersion()
 		for _, name := range slices.Sorted(maps.Keys(a.timers)) {
 			want.Timers = append(want.Timers, a.timers[name])
 		}
@@ -201,7 +204,7 @@ func (m *model) checkRead() {
 			}
 		}
 	}
-	if a == nil || a.row == nil && len(want.GetTimers()) == 0 && len(want.GetBuckets()) == 0 {
+	if a == nil || (a.row == nil && len(want.GetTimers()) == 0 && len(want.GetBuckets()) == 0) {
 		if err == nil {
 			f.t.Fatalf("read of %s: %v, want no actor", key, got)
 		}

@@ -73,7 +73,7 @@ func (l *eventLog) applied() {
 	if skipped := l.looked < l.state.Base.GetIndex(); len(found) > 0 || skipped {
 		l.keep(func(w *watch) bool {
 			own := found[l.env.PartitionOf(w.req)]
-			return len(own) == 0 && !skipped || !l.answer(w, own, skipped)
+			return (len(own) == 0 && !skipped) || !l.answer(w, own, skipped)
 		})
 	}
 	l.looked = l.state.Applied
@@ -109,12 +109,14 @@ func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool 
 
 // end answers a watch with the events found so far.
 func (l *eventLog) end(w *watch, a *eventAnswer) {
-	a.list.Next, a.list.Passed = a.at.Message(), w.passed
+	a.list.Next = a.at.Message()
+	a.list.Passed = w.passed
 	l.send(w, Encode(l.withLogTimes(nil, a.list), l.state.Applied))
 }
 
 func (l *eventLog) send(w *watch, reply *messages.Reply) {
-	reply.Partition, reply.Term = l.env.PartitionOf(w.req), l.env.Term
+	reply.Partition = l.env.PartitionOf(w.req)
+	reply.Term = l.env.Term
 	if reply.GetCode() == messages.Code_CODE_OK {
 		reply.MasterNode = l.log.MasterNode()
 	}

@@ -58,7 +58,8 @@ func NewNode(cfg Config) *Node {
 // OnLoop returns the Node of a further loop, whose inbox has a name of its own.
 func (n *Node) OnLoop(l *loop.Loop, inbox string) *Node {
 	next := *n
-	next.Cfg.Loop, next.Cfg.Rand = l, rand.New(rand.NewPCG(n.Cfg.Rand.Uint64(), n.Cfg.Rand.Uint64()))
+	next.Cfg.Loop = l
+	next.Cfg.Rand = rand.New(rand.NewPCG(n.Cfg.Rand.Uint64(), n.Cfg.Rand.Uint64()))
 	next.Inbox = actor.NewPID(n.Cfg.NodeID, inbox)
 	return &next
 }

@@ -57,7 +57,8 @@ func TestFullQuotasShareTheWindow(t *testing.T) {
 	}
 	endPeriod(env, time.Millisecond)
 	for i, q := range quotas {
-		if got, want := len(fill(q)), env.Throttle.window/len(quotas); got != want {
+		want := env.Throttle.window / len(quotas)
+		if got := len(fill(q)); got != want {
 			t.Errorf("quota %d has %d slots, want %d", i, got, want)
 		}
 	}
@@ -65,7 +66,8 @@ func TestFullQuotasShareTheWindow(t *testing.T) {
 
 func TestBacklogsThatBeginTogetherGetOneWindow(t *testing.T) {
 	const quotas = 20
-	env, taken := throttledEnv(), 0
+	env := throttledEnv()
+	taken := 0
 	for range quotas {
 		taken += len(fill(env.NewQuota()))
 	}

@@ -42,19 +42,22 @@ func (tb *Table) launch(t *task) {
 
 // track counts the attempt in a task's row as alive, for as long as its node answers.
 func (tb *Table) track(t *task) {
-	t.running, t.heardAt = true, tb.Env.Cfg.Steady()
+	t.heardAt = tb.Env.Cfg.Steady()
+	t.running = true
 	tb.open.recount(t)
 	if len(tb.polled) == 0 {
 		tb.polledAt = t.heardAt
 	}
 	if !t.polled {
-		t.polled, tb.polled = true, append(tb.polled, t)
+		t.polled = true
+		tb.polled = append(tb.polled, t)
 	}
 }
 
 // untrack marks a task as having no attempt.
 func (tb *Table) untrack(t *task) {
-	t.running, t.since = false, tb.Env.Cfg.Clock()
+	t.since = tb.Env.Cfg.Clock()
+	t.running = false
 	tb.open.recount(t)
 }
 
@@ -102,7 +105,8 @@ func (tb *Table) linked(node string) bool {
 // Status takes the status of an attempt. It ignores attempts that were replaced, and events that it has
 // already received.
 func (tb *Table) Status(m *messages.AttemptStatus) {
-	id, e := m.GetAttempt(), m.GetEvent()
+	id := m.GetAttempt()
+	e := m.GetEvent()
 	t := tb.open.inMemory[taskID{id.GetPartition(), id.GetTask()}]
 	if t == nil || !t.running || t.state().GetAttempt() != id.GetNumber() || t.state().GetNode() != m.GetNodeId() {
 		return

@@ -16,7 +16,8 @@ type sampleTable struct {
 }
 
 func newSampleTable() sampleTable {
-	open, pt := newOpenTasks(nil), &apply.Partition{}
+	open := newOpenTasks(nil)
+	pt := &apply.Partition{}
 	add := func(t *task, id uint64, label string) *task {
 		t.pt, t.row = pt, &taskRow{Id: id, Kind: "order", Name: "Charge", Label: label}
 		open.remember(t)

@@ -28,7 +28,8 @@ type limitedLine struct {
 
 // joinLimits lets a new line ask for permits, if its task has limits.
 func (wt *waitingTasks) joinLimits(l *line) {
-	l.waiting, l.limited = wt, wt.Permits.of(wt.function(l.taskName))
+	l.waiting = wt
+	l.limited = wt.Permits.of(wt.function(l.taskName))
 	if lt := l.limited; lt != nil {
 		lt.lines = append(lt.lines, l)
 	}
@@ -58,7 +59,8 @@ func (l *line) wants() (list []want) {
 	l.byKey.advance(wt.Clock.Now())
 	for _, keys := range [][2]uint64{{l.cursor + 1, math.MaxUint64}, {0, l.cursor}} {
 		for w := l.firstWant(keys[0], keys[1]); w.count > 0 && len(list) < keysMax; w = l.firstWant(w.key+1, keys[1]) {
-			list, l.cursor = append(list, w), w.key
+			list = append(list, w)
+			l.cursor = w.key
 		}
 	}
 	return list
@@ -68,7 +70,7 @@ func (l *line) wants() (list []want) {
 func (l *line) firstWant(first, last uint64) want {
 	w := want{line: l}
 	for e := range l.byKey.between(first, last) {
-		if w.count == roomMax || w.count > 0 && e.hash != w.key {
+		if w.count == roomMax || (w.count > 0 && e.hash != w.key) {
 			break
 		}
 		if e.due == 0 {
@@ -82,7 +84,8 @@ func (l *line) firstWant(first, last uint64) want {
 func (l *line) grant(slot *Slot) {
 	lt := l.limited
 	lt.lines = append(slices.DeleteFunc(lt.lines, func(other *line) bool { return other == l }), l)
-	l.granted, l.cursor = append(l.granted, slot), slot.permit.key
+	l.granted = append(l.granted, slot)
+	l.cursor = slot.permit.key
 	l.waiting.Env.Wake()
 }
 
@@ -101,7 +104,8 @@ func (wt *waitingTasks) startLimited(step func(*task)) {
 				continue
 			}
 			wt.dequeue(t)
-			t.slot, l.limited.rowBytes = slot, RowBytes(t.row)
+			t.slot = slot
+			l.limited.rowBytes = RowBytes(t.row)
 			step(t)
 		}
 		wt.findKeys(l)

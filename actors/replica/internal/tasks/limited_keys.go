@@ -72,7 +72,8 @@ func (wt *waitingTasks) findKeys(l *line) {
 			wt.dequeue(t)
 			wt.wake(t)
 		} else {
-			b.entries, b.tasks = append(b.entries, e), append(b.tasks, &task{row: t.row, uid: t.uid})
+			b.entries = append(b.entries, e)
+			b.tasks = append(b.tasks, &task{row: t.row, uid: t.uid})
 			wt.evict(t)
 		}
 	}
@@ -117,7 +118,8 @@ func (b *keyBatch) Deliver() {
 		if e := b.entries[i]; l.isReady(e) { // otherwise it was canceled
 			l.remove(e)
 			keyed := e
-			keyed.hash, e.due = keyHash(key), keyedDue+int64(keyHash(key))
+			keyed.hash = keyHash(key)
+			e.due = keyedDue + int64(keyHash(key))
 			l.add(e)
 			l.byKey.add(keyed)
 		}

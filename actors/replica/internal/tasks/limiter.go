@@ -99,7 +99,8 @@ func (lm *Limiter) Answer(ask *messages.AskPermits, now int64) *messages.Granted
 	if h.answer != nil && ask.GetSequence() <= h.sequence {
 		return h.answer // the node ignores answers to earlier requests
 	}
-	h.sequence, h.heardAt, h.answer = ask.GetSequence(), now, &messages.GrantedPermits{Limiter: lm.id}
+	h.sequence = ask.GetSequence()
+	h.heardAt, h.answer = now, &messages.GrantedPermits{Limiter: lm.id}
 	lm.takeReport(h, ask.GetHeld(), now)
 	lm.sweep(now)
 	// A predecessor may have got the same request, and the node may still take that answer.
@@ -128,7 +129,8 @@ func (lm *Limiter) countReport(h *holder, ask *messages.AskPermits) {
 
 // allReported reports whether all nodes have reported their permits. A removed node may still finish attempts.
 func (lm *Limiter) allReported() bool {
-	table, linked := lm.node.Table(), lm.node.Cfg.Linked
+	table := lm.node.Table()
+	linked := lm.node.Cfg.Linked
 	return len(table.GetMembers()) > 0 &&
 		!slices.ContainsFunc(table.GetMembers(), func(m *messages.Member) bool { return !lm.reported[m.GetNodeId()] }) &&
 		!slices.ContainsFunc(table.GetFormer(), func(f *messages.FormerMember) bool {
@@ -152,7 +154,8 @@ func (lm *Limiter) takeReport(h *holder, report []*messages.HeldPermits, now int
 
 // setHeld changes the permits of a holder in one class.
 func (lm *Limiter) setHeld(h *holder, class permitClass, count permitCount, now int64) {
-	before, task := h.held[class], lm.countersOf(class.task)
+	before := h.held[class]
+	task := lm.countersOf(class.task)
 	if count == before {
 		return
 	}
@@ -183,7 +186,8 @@ func (t *taskCounters) of(key uint64) *counter {
 
 // grant returns the number of new permits for each wanted key. The keys take turns.
 func (lm *Limiter) grant(h *holder, w *messages.WantedPermits, now int64) []uint32 {
-	granted, room := make([]uint32, len(w.GetKeys())), w.GetRoom()
+	granted := make([]uint32, len(w.GetKeys()))
+	room := w.GetRoom()
 	if len(w.GetCounts()) != len(granted) || !lm.knows(w.GetLimit(), now) || !lm.knows(w.GetKeyLimit(), now) {
 		return granted
 	}
@@ -207,14 +211,14 @@ func (lm *Limiter) grant(h *holder, w *messages.WantedPermits, now int64) []uint
 
 // knows reports whether the limiter knows everything that counts toward a limit.
 func (lm *Limiter) knows(limit *messages.PermitLimit, now int64) bool {
-	return (limit.GetConcurrency() == 0 || lm.complete) && (limit.GetRate() == 0 || lm.knowsRate(limit, now)) ||
+	return ((limit.GetConcurrency() == 0 || lm.complete) && (limit.GetRate() == 0 || lm.knowsRate(limit, now))) ||
 		lm.node.Planted("task-limit-forgotten")
 }
 
 // take reports whether both limits allow another permit, and then paces the next one.
 func (t *taskCounters) take(h *holder, w *messages.WantedPermits, key uint64, now int64) bool {
 	own := t.byKey[key]
-	if own != nil && !own.allows(h, w.GetKeyLimit(), now) || own == nil && key != 0 && len(t.byKey) >= countersMax {
+	if (own != nil && !own.allows(h, w.GetKeyLimit(), now)) || (own == nil && key != 0 && len(t.byKey) >= countersMax) {
 		return false
 	}
 	if !t.all.allows(h, w.GetLimit(), now) {
@@ -331,5 +335,6 @@ func (c *counter) take(h *holder, limit *messages.PermitLimit, now int64) {
 		c.quiet, c.started = 0, nil
 		return
 	}
-	c.nextAt, c.quiet = max(c.nextAt, now-int64(burstTime))+intervalOf(limit), quietTime(limit)
+	c.nextAt = max(c.nextAt, now-int64(burstTime)) + intervalOf(limit)
+	c.quiet = quietTime(limit)
 }

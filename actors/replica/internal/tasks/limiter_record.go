@@ -32,7 +32,8 @@ func isSlow(limit *messages.PermitLimit) bool {
 
 // knowsRate reports whether the limiter knows all grants that still count toward a rate.
 func (lm *Limiter) knowsRate(limit *messages.PermitLimit, now int64) bool {
-	r, quiet := &lm.record, quietTime(limit)
+	r := &lm.record
+	quiet := quietTime(limit)
 	waited := now-lm.startedAt >= quiet
 	if !isSlow(limit) || !lm.node.Writes(feature.RecordedPermits) {
 		return waited

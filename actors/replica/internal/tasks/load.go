@@ -55,7 +55,8 @@ type page struct {
 // Load prepares to read the tasks of a partition from the store.
 func (tb *Table) Load(pt *apply.Partition) {
 	last := pt.Base.GetLastWork()
-	tb.lastID[pt.Number], tb.open.partitions = last, append(tb.open.partitions, pt)
+	tb.lastID[pt.Number] = last
+	tb.open.partitions = append(tb.open.partitions, pt)
 	if last > 0 {
 		tb.loads = append(tb.loads, &load{
 			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, recalled: map[uint64]bool{},
@@ -156,7 +157,8 @@ func (tb *Table) Start() {
 // adopt takes over a task of an earlier master.
 func (tb *Table) adopt(t *task) {
 	if tb.forgetsFailures(t.row) {
-		t.row, t.index = proto.CloneOf(t.row), math.MaxUint64
+		t.row = proto.CloneOf(t.row)
+		t.index = math.MaxUint64
 		t.row.State.Failures, t.row.State.RetryAt = 0, 0
 	}
 	if !t.ended && !t.running && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
@@ -207,7 +209,8 @@ func (tb *Table) finishLoad(pt *apply.Partition) {
 
 // continueLoad starts to read the next page, unless the node already reads too many pages.
 func (tb *Table) continueLoad() {
-	l, limit := tb.nextLoad(), int32(scansMax)
+	l := tb.nextLoad()
+	limit := int32(scansMax)
 	if l == nil || tb.scanning {
 		return
 	}
@@ -217,7 +220,8 @@ func (tb *Table) continueLoad() {
 	if tb.Pool.Scans.Load() >= limit {
 		return
 	}
-	env, budget := tb.Env, tb.pageBudget()
+	env := tb.Env
+	budget := tb.pageBudget()
 	if env.Cfg.Background == nil {
 		tb.loadPage(l, budget)
 		return
@@ -266,7 +270,8 @@ func (p *page) Deliver() {
 }
 
 func (tb *Table) takePage(p *page) {
-	l, now := p.load, tb.Env.Cfg.Clock()
+	l := p.load
+	now := tb.Env.Cfg.Clock()
 	damage, damaged := rows.AsDamage(p.err)
 	if p.err != nil && !damaged {
 		panic(fmt.Errorf("partition %d: load tasks: %w", l.pt.Number, p.err))
@@ -308,7 +313,7 @@ func (tb *Table) meetDamage(l *load, d rows.Damage) {
 // read returns the row of a task as the store has it, or nil. It fails only if the row is damaged.
 func (cfg *Config) read(pt *apply.Partition, id uint64) (*taskRow, error) {
 	value, found, err := cfg.Env.Cfg.Store.Get(rows.WorkKey(pt.Space, id))
-	if _, damaged := rows.AsDamage(err); damaged || err == nil && !found {
+	if _, damaged := rows.AsDamage(err); damaged || (err == nil && !found) {
 		return nil, err
 	}
 	row := &taskRow{}

@@ -272,7 +272,9 @@ func (ps *Permits) wanted(lt *limitedTask, req *permitRequest) *messages.WantedP
 	limits, total := lt.method.Limits, 0
 	wanted := &messages.WantedPermits{Task: lt.hash, Limit: encodeLimit(limits.All), KeyLimit: encodeLimit(limits.ByKey)}
 	for _, w := range wants {
-		wanted.Keys, wanted.Counts, total = append(wanted.Keys, w.key), append(wanted.Counts, uint32(w.count)), total+w.count
+		wanted.Keys = append(wanted.Keys, w.key)
+		wanted.Counts = append(wanted.Counts, uint32(w.count))
+		total += w.count
 	}
 	wanted.Room = uint32(ps.pool.Room(lt.method, lt.rowBytes, min(total, roomMax)))
 	if lt.slot.Held() {
@@ -348,7 +350,8 @@ func (ps *Permits) distribute(req *permitRequest, counts []uint32) {
 func (ps *Permits) failed(req *permitRequest) {
 	cfg := &ps.node.Cfg
 	now := cfg.Steady()
-	ps.changed, ps.pausedUntil, ps.failingSince = true, now+int64(errorPause), cmp.Or(ps.failingSince, req.sentAt)
+	ps.changed, ps.pausedUntil = true, now+int64(errorPause)
+	ps.failingSince = cmp.Or(ps.failingSince, req.sentAt)
 	if cfg.Logger == nil || len(req.wants) == 0 || now-ps.failingSince < int64(leaseTime) || now < ps.nextLogAt {
 		return
 	}

@@ -147,7 +147,9 @@ func (p *Pool) Poll(m *messages.AttemptPoll) {
 	case m.GetTerm() < r.term:
 		return
 	}
-	r.master, r.term, r.polledAt = m, m.GetTerm(), p.node.Cfg.Steady()
+	r.master = m
+	r.term = m.GetTerm()
+	r.polledAt = p.node.Cfg.Steady()
 	if m.GetNodeId() == p.node.Cfg.NodeID {
 		r.movedAt = 0
 	} else if r.movedAt == 0 {
@@ -202,7 +204,9 @@ func (p *Pool) Detach(m *messages.AttemptPoll) {
 
 // send sends the status of an attempt to the master that polled it.
 func (p *Pool) send(to *messages.AttemptPoll, status *messages.AttemptStatus) {
-	status.Attempt, status.NodeId, status.Group = to.GetAttempt(), p.node.Cfg.NodeID, to.GetGroup()
+	status.Attempt = to.GetAttempt()
+	status.NodeId = p.node.Cfg.NodeID
+	status.Group = to.GetGroup()
 	inbox := p.node.Address // a new PID would be looked up again
 	if to.GetNodeId() != p.node.Cfg.NodeID {
 		inbox = actor.NewPID(to.GetNodeId(), inbox.GetId())
@@ -304,7 +308,8 @@ func (p *Pool) sorted(match func(*run) bool) []*run {
 }
 
 func compareRuns(a, b *run) int {
-	x, y := keyOf(a.id), keyOf(b.id)
+	x := keyOf(a.id)
+	y := keyOf(b.id)
 	return cmp.Or(cmp.Compare(x.partition, y.partition), cmp.Compare(x.task, y.task), cmp.Compare(x.number, y.number),
 		cmp.Compare(a.startedAt, b.startedAt))
 }
@@ -315,7 +320,8 @@ func (p *Pool) Finish(done func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
-		p.closed, p.finishBy = true, p.node.Cfg.Steady()+int64(min(p.node.Cfg.TaskHandover, forever))
+		p.finishBy = p.node.Cfg.Steady() + int64(min(p.node.Cfg.TaskHandover, forever))
+		p.closed = true
 	}
 	p.finished = append(p.finished, done)
 	p.continueFinish()
@@ -323,7 +329,7 @@ func (p *Pool) Finish(done func()) {
 
 func (p *Pool) continueFinish() {
 	// Held slots without a function belong to attempts that start after a commit.
-	if len(p.runs) > 0 || p.slots[slotHeld]+p.slots[slotLent] > len(p.functions) && p.node.Cfg.Steady() < p.finishBy {
+	if len(p.runs) > 0 || (p.slots[slotHeld]+p.slots[slotLent] > len(p.functions) && p.node.Cfg.Steady() < p.finishBy) {
 		return
 	}
 	for _, done := range p.finished {

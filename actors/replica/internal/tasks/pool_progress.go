@@ -57,7 +57,7 @@ func (r *run) becomesStuck(now int64) bool {
 
 func (p *Pool) logStuck(r *run, now int64) {
 	q, logger, row := r.slot.queue, p.node.Cfg.Logger, r.attempt.Row
-	if logger == nil || q.nextStuckAt != 0 && now < q.nextStuckAt {
+	if logger == nil || (q.nextStuckAt != 0 && now < q.nextStuckAt) {
 		return
 	}
 	q.nextStuckAt = now + int64(logInterval)

@@ -105,11 +105,13 @@ func (p *Pool) Start(inbox *actor.PID, master *messages.AttemptPoll, row *taskRo
 		if cfg.TaskTimeout != nil {
 			r.ctx, _ = cfg.TaskTimeout(r.ctx, timeout, attempt.ErrTimeout) // r.cancel releases its timer
 		}
-		r.ctx, r.timeoutAt = attempt.WithTimeoutError(r.ctx), r.startedAt+int64(min(timeout, forever))
+		r.ctx = attempt.WithTimeoutError(r.ctx)
+		r.timeoutAt = r.startedAt + int64(min(timeout, forever))
 	}
 	ctx := r.attempt.Into(r.ctx)
 	if span != nil {
-		ctx, r.trace = span.Into(ctx), span.Context()
+		ctx = span.Into(ctx)
+		r.trace = span.Context()
 	}
 	p.runs[keyOf(r.id)] = r
 	p.functions[r], r.workedAt = struct{}{}, r.startedAt

@@ -109,7 +109,8 @@ func (ss *slotTable) reserve(method *taskMethod, bytes int, granted func()) *Slo
 	}
 	s.place = q.waiting.PushBack(s)
 	if !q.listed {
-		q.listed, ss.backlog = true, append(ss.backlog, q)
+		q.listed = true
+		ss.backlog = append(ss.backlog, q)
 	}
 	return s
 }

@@ -22,7 +22,8 @@ func TestSlotsAreSharedBetweenTasks(t *testing.T) {
 	for name := range strings.FieldsSeq("b3 b1 b1 b2 a1 c1 a2 a3 a4") { //nolint:dupword // a list of values
 		ss.release(slots[name])
 	}
-	if got, want := strings.Join(granted, " "), "a1 a2 b1 b2 c1 a3 b4 c2 a4"; got != want || ss.slots[slotHeld] != 2 {
+	want := "a1 a2 b1 b2 c1 a3 b4 c2 a4"
+	if got := strings.Join(granted, " "); got != want || ss.slots[slotHeld] != 2 {
 		t.Errorf("granted %s, want %s; %d slots are held, want 2", got, want, ss.slots[slotHeld])
 	}
 }
@@ -35,7 +36,7 @@ func TestSlowTasksLeaveSlotsAndMemory(t *testing.T) {
 			for ss.reserve(method, test.bytes, nil) != nil {
 				held++
 			}
-			if held == 0 || i == 0 && held != test.first {
+			if held == 0 || (i == 0 && held != test.first) {
 				t.Errorf("%s requests: task %d got %d slots", name, i, held)
 			}
 		}

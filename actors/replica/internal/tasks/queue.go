@@ -29,7 +29,7 @@ func compareEntries(a, b entry) int {
 }
 
 func (e *entry) olderThan(o *entry) bool {
-	return e.since < o.since || e.since == o.since && e.id < o.id
+	return e.since < o.since || (e.since == o.since && e.id < o.id)
 }
 
 const (

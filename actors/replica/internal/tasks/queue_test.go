@@ -24,7 +24,9 @@ func TestQueueMatchesAList(t *testing.T) {
 		}
 		q.advance(now)
 		var oldest *entry
-		ready, hash, matches := 0, r.Uint64N(300), 0
+		ready := 0
+		hash := r.Uint64N(300)
+		matches := 0
 		for i := range list {
 			e := &list[i]
 			if e.hash == hash || e.hash == hash+1 {
@@ -38,7 +40,7 @@ func TestQueueMatchesAList(t *testing.T) {
 				oldest = e
 			}
 		}
-		if q.len != len(list) || q.ready != ready || ready > 0 && q.oldest().id != oldest.id {
+		if q.len != len(list) || q.ready != ready || (ready > 0 && q.oldest().id != oldest.id) {
 			t.Fatalf("step %d: %d entries, %d ready; want %d, %d, and %v first", now, q.len, q.ready, len(list), ready, oldest)
 		}
 		if got := slices.Collect(q.between(hash, hash+1)); len(got) != matches {

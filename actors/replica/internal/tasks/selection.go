@@ -52,7 +52,7 @@ func (s *Selection) selectsKey(key string) bool {
 }
 
 func (s *Selection) offer(c candidate) {
-	if s.Query.Limit <= 0 || s.full && c.since >= s.newest {
+	if s.Query.Limit <= 0 || (s.full && c.since >= s.newest) {
 		return
 	}
 	s.found = append(s.found, c)
@@ -120,7 +120,7 @@ func (s *Selection) addQueued(wt *waitingTasks, first, last uint64) {
 
 func (s *Selection) addEntries(wt *waitingTasks, l *line, class call.TaskClass, first, last uint64) {
 	ready, count := class.State == call.TaskWaiting, 0
-	if !s.Query.Selects(class) || ready && l.waitingLen() == 0 || !ready && l.waitingLen() == l.len {
+	if !s.Query.Selects(class) || (ready && l.waitingLen() == 0) || (!ready && l.waitingLen() == l.len) {
 		return
 	}
 	for e := range l.between(first, last) {
@@ -151,7 +151,8 @@ func (wt *waitingTasks) describe(e entry) (info call.Task, readable bool) {
 	if e.waits() {
 		info.Limited = wt.byName[nameOf(row)].waitingClass().Limited
 	} else {
-		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
+		info.State = call.TaskRetrying
+		info.RetryAt = time.Unix(0, e.due)
 	}
 	return info, true
 }

@@ -62,7 +62,7 @@ func (tb *Table) next(t *task) *Step {
 	case t.failure.Discarding():
 		t.discarded = true
 		return tb.endStep(t, "", nil, failing.Discarded)
-	case t.stopped && (t.event.GetFailure() != nil || t.event == nil && !t.running):
+	case t.stopped && (t.event.GetFailure() != nil || (t.event == nil && !t.running)):
 		return tb.stoppedStep(t)
 	case t.event != nil:
 		return tb.eventStep(t)
@@ -127,7 +127,8 @@ func (t *task) endCommand() (method string, payload []byte) {
 func (tb *Table) endStep(t *task, command string, payload []byte, reason string) *Step {
 	done := &messages.WorkDone{Id: t.row.GetId()}
 	if attempt.Logged(t.row) || tb.Env.Writes(feature.TaskAttempts) {
-		done.Attempt, done.Error = t.state().GetAttempt(), t.event.GetFailure()
+		done.Attempt = t.state().GetAttempt()
+		done.Error = t.event.GetFailure()
 	}
 	s := t.step(&messages.Cause{Cause: &messages.Cause_Work{Work: done}}, command, payload)
 	s.Failure = t.event.GetFailure()
@@ -212,7 +213,7 @@ func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *message
 // logFailure logs the first and the last failed attempt of a task.
 func (tb *Table) logFailure(t *task, step *messages.Cause) {
 	failure := t.event.GetFailure()
-	if failure == nil || t.stopped && failure.GetCode() == attempt.CodeCanceled {
+	if failure == nil || (t.stopped && failure.GetCode() == attempt.CodeCanceled) {
 		return
 	}
 	logger := tb.Env.LoggerOf(&messages.Call{Trace: t.event.GetTrace()}).With(

@@ -21,7 +21,8 @@ func (tb *Table) recordStop(pt *apply.Partition, turn *messages.Turn, label task
 		}
 	}
 	if t != nil {
-		t.stopped, turn.StoppedTasks = true, append(turn.StoppedTasks, t.row.GetId())
+		t.stopped = true
+		turn.StoppedTasks = append(turn.StoppedTasks, t.row.GetId())
 		tb.waiting.dequeue(t)
 	}
 }
@@ -29,7 +30,8 @@ func (tb *Table) recordStop(pt *apply.Partition, turn *messages.Turn, label task
 // findQueued returns the queued task with a label. Otherwise it returns the ID of a task that may have the label,
 // but whose row is damaged, or 0.
 func (wt *waitingTasks) findQueued(pt *apply.Partition, label taskLabel) (found *task, unread uint64) {
-	l, hash := wt.byName[taskName{label.actor.Kind, label.task}], hashOf(label.actor.Key, label.label)
+	l := wt.byName[taskName{label.actor.Kind, label.task}]
+	hash := hashOf(label.actor.Key, label.label)
 	if l == nil {
 		return nil, 0
 	}
@@ -55,7 +57,8 @@ func (tb *Table) stopCommitted(id taskID, index uint64) {
 	if t == nil {
 		return
 	}
-	t.row, t.index, t.stopped = attempt.Stopped(t.row), index, true
+	t.row = attempt.Stopped(t.row)
+	t.index, t.stopped = index, true
 	switch {
 	case t.running:
 		tb.poll(t)

@@ -98,7 +98,8 @@ func (wt *waitingTasks) lineOf(row *taskRow) *line {
 	l := wt.byName[nameOf(row)]
 	if l == nil {
 		l = &line{taskName: nameOf(row), nameBytes: wt.Pool.waitingBytesOf(nameOf(row))}
-		wt.byName[l.taskName], wt.lines = l, append(wt.lines, l)
+		wt.byName[l.taskName] = l
+		wt.lines = append(wt.lines, l)
 		wt.joinLimits(l)
 	}
 	return l
@@ -134,7 +135,8 @@ func (wt *waitingTasks) enqueue(t *task, due int64) {
 	if wt.evict(t) || t.unwritten {
 		return
 	}
-	t.unwritten, wt.unwritten = true, append(wt.unwritten, t)
+	t.unwritten = true
+	wt.unwritten = append(wt.unwritten, t)
 	if len(wt.unwritten) > unwrittenMax/max(wt.Env.Groups.Load(), 1) {
 		wt.State.WriteSoon()
 	}
@@ -151,7 +153,7 @@ func (wt *waitingTasks) dequeue(t *task) {
 
 // evict drops a queued task from memory, if the store has everything about it.
 func (wt *waitingTasks) evict(t *task) bool {
-	if t.index > wt.State.Stored || t.failure != nil || !attempt.Logged(t.row) && t.state() != nil {
+	if t.index > wt.State.Stored || t.failure != nil || (!attempt.Logged(t.row) && t.state() != nil) {
 		return false
 	}
 	wt.open.forget(t)
@@ -205,7 +207,8 @@ func (wt *waitingTasks) startQueued(step func(*task)) {
 				return
 			}
 			wt.nextLine++
-			bytes, more = bytes+wt.startOldest(l, start, step), true
+			bytes += wt.startOldest(l, start, step)
+			more = true
 		}
 	}
 }

@@ -46,7 +46,8 @@ func (wt *waitingTasks) setLineBytes(l *line, bytes int) {
 // The lines drain only while the results of tasks are taken. So a result may always replace its task with another,
 // and the turns of tasks may use the reserve of all names. A name without waiting tasks is never refused.
 func (tb *Table) RefuseNew(kind string, started []*messages.Work, cause *messages.Cause) *messages.Reply {
-	total, limit := tb.Env.WaitingTasks.Load(), tb.Env.Cfg.Limits.WaitingTaskBytes
+	total := tb.Env.WaitingTasks.Load()
+	limit := tb.Env.Cfg.Limits.WaitingTaskBytes
 	ends := cause.GetWork() != nil
 	switch {
 	case protocol.WithinFairShare(total, total, limit), ends && len(started) == 1:

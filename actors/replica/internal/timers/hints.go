@@ -120,7 +120,8 @@ func (q *Queue) Tick(now int64) error {
 		q.becameDue(q.prompt.pop())
 	}
 	window := q.env.Throttle.Window()
-	want, limit := window+2*q.fired, min(q.limit(), q.queued+2*q.fired+passedWindows*window)
+	want := window + 2*q.fired
+	limit := min(q.limit(), q.queued+2*q.fired+passedWindows*window)
 	for q.ready.count < want && q.queued < limit && len(q.near) > 0 && q.near[0].At <= now {
 		q.becameDue(q.near.pop())
 	}
@@ -138,7 +139,7 @@ func (q *Queue) Tick(now int64) error {
 			return err
 		}
 	}
-	if behind := q.horizon.At <= now || len(q.near) > 0 && q.near[0].At <= now; !behind {
+	if behind := q.horizon.At <= now || (len(q.near) > 0 && q.near[0].At <= now); !behind {
 		q.behindSince = 0
 	} else if q.behindSince == 0 {
 		q.behindSince = q.env.Tick

@@ -45,7 +45,8 @@ func (w *ScheduleWatcher) Census(tick uint64) *ScheduleCensus {
 func (w *ScheduleWatcher) MayHaveRun() bool { return len(w.own) > 0 && !w.node.Cfg.AwaitRestore }
 
 func (w *ScheduleWatcher) count() *ScheduleCensus {
-	cfg, table := &w.node.Cfg, w.node.Table()
+	cfg := &w.node.Cfg
+	table := w.node.Table()
 	c := &ScheduleCensus{members: 1, digests: map[timerID]map[uint64]int{}, kinds: map[string]int{}, closed: w.whyClosed()}
 	c.unplaced = len(table.GetMembers()) == 0
 	c.add(slices.Collect(maps.Keys(cfg.Behaviors)), w.own)

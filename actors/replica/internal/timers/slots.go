@@ -75,7 +75,8 @@ func (r *readyTimers) take() *Due {
 	if len(list) == 1 {
 		delete(r.byKind, kind)
 	} else {
-		r.byKind[kind], r.kinds = list[1:], append(r.kinds, kind)
+		r.byKind[kind] = list[1:]
+		r.kinds = append(r.kinds, kind)
 	}
 	return d
 }

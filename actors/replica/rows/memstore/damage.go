@@ -66,7 +66,7 @@ func (r *Rows) overwrite(op rows.Op) {
 func (r *Rows) endFlaws(from, to []byte, ranges bool) {
 	var left []flaw
 	for _, f := range r.flaws {
-		if !f.Overlaps(from, to) || !ranges && !f.IsRow() {
+		if !f.Overlaps(from, to) || (!ranges && !f.IsRow()) {
 			left = append(left, f)
 			continue
 		}

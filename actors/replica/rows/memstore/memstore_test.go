@@ -108,7 +108,8 @@ func TestStore(t *testing.T) {
 	for key := range s.All() {
 		s.Edit(rows.Op{Kind: rows.Put, Key: []byte(key), Value: []byte("x")})
 	}
-	if got, cloned := contents(s), contents(clone); got != "a=x b=x c=x" || cloned != "" {
+	got := contents(s)
+	if cloned := contents(clone); got != "a=x b=x c=x" || cloned != "" {
 		t.Errorf("%q, and the clone has %q", got, cloned)
 	}
 }

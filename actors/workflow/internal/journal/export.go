@@ -27,7 +27,8 @@ func encoded(name string) actors.Bucket[*emptypb.Empty] {
 func Export(
 	from actors.Reader, state *runpb.Run, request *runpb.JournalRequest, size int,
 ) (entries []*runpb.JournalEntry, next *runpb.JournalRequest) {
-	parts, low := Parts(), string(request.GetFrom())
+	parts := Parts()
+	low := string(request.GetFrom())
 	for part := request.GetPart(); part < uint32(len(parts)); part, low = part+1, "" {
 		high := string(request.GetTo())
 		if part == StepsPart && high == "" {
@@ -38,7 +39,8 @@ func Export(
 				return entries, &runpb.JournalRequest{Part: part, From: []byte(k), To: request.GetTo()}
 			}
 			e := &runpb.JournalEntry{Part: part, Key: []byte(k), Value: value.ProtoReflect().GetUnknown()}
-			entries, size = append(entries, e), size-stepBytes-len(k)-len(e.GetValue())
+			entries = append(entries, e)
+			size = size - stepBytes - len(k) - len(e.GetValue())
 		}
 		if len(request.GetTo()) > 0 {
 			break

@@ -120,7 +120,8 @@ func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
 
 // append adds the summary of a step.
 func (j *Journal) append(s *runpb.Step) {
-	position, m := j.Len(), summarize(s)
+	position := j.Len()
+	m := summarize(s)
 	if m.Any(IsCompensation) {
 		if undone := j.Named(s.GetCompensates()); undone >= 0 {
 			j.replaced = append(j.replaced, replacement{undone, j.summaries[undone]})
@@ -153,7 +154,8 @@ func (j *Journal) indexNames() {
 
 // Changed takes the changes of an open step that [Journal.Step] has returned in this turn.
 func (j *Journal) Changed(position int) {
-	was, now := j.summaries[position], summarize(j.used[position])
+	now := summarize(j.used[position])
+	was := j.summaries[position]
 	if last := len(j.replaced) - 1; position < j.savedLen && (last < 0 || j.replaced[last].position != position) {
 		j.replaced = append(j.replaced, replacement{position, was})
 	}

@@ -62,7 +62,11 @@ func (j *Journal) Load(tx Tx) (complete bool) {
 	return true
 }
 
-func (j *Journal) markSaved() { j.saved, j.savedLen, j.replaced = j.totals, j.Len(), j.replaced[:0] }
+func (j *Journal) markSaved() {
+	j.saved = j.totals
+	j.savedLen = j.Len()
+	j.replaced = j.replaced[:0]
+}
 
 // Step returns the row of a step. Call [Journal.Changed] after changing it.
 func (j *Journal) Step(tx Tx, position int) *runpb.Step {
@@ -104,7 +108,8 @@ func Item(from actors.Reader, of *runpb.Items, index int) *runpb.Item {
 // NextRound returns an empty journal. The following turns delete the rows of this one.
 func (j *Journal) NextRound(state *runpb.Run) *Journal {
 	state.StepBase += uint64(j.Len())
-	state.StaleSteps, state.StaleItems = max(state.GetStaleSteps(), uint32(j.savedLen)), max(state.GetStaleItems(), j.Items)
+	state.StaleSteps = max(state.GetStaleSteps(), uint32(j.savedLen))
+	state.StaleItems = max(state.GetStaleItems(), j.Items)
 	return &Journal{}
 }
 

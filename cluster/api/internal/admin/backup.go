@@ -134,7 +134,7 @@ func (b *Backup) readOperation(
 	w http.ResponseWriter, r *http.Request, into proto.Message,
 ) (asJSON bool, p *httpio.Problem) {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if err != nil || kind != "application/proto" && kind != "application/json" {
+	if err != nil || (kind != "application/proto" && kind != "application/json") {
 		return false, httpio.NewProblem(http.StatusUnsupportedMediaType, "invalid",
 			fmt.Sprintf("%s takes Content-Type application/proto or application/json, not %.40q", r.URL.Path, r.Header.Get("Content-Type")))
 	}

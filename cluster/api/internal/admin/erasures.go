@@ -101,7 +101,8 @@ func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint3
 	if !e.supported() { // a master of an earlier release would only delete the actor
 		return nil, httpio.Conflict("erasure needs feature level 3; upgrade all nodes, then run 'ringmaster upgrade finalize'")
 	}
-	method, kind := e.Kinds.LeftoverDeletion(), e.Kinds.Get(id.Kind)
+	method := e.Kinds.LeftoverDeletion()
+	kind := e.Kinds.Get(id.Kind)
 	if kind != nil {
 		method = kind.Deletion
 	}
@@ -135,7 +136,8 @@ func describeRun(receipt *protocol.ErasureReceipt, b *actors.Behavior, key strin
 	}
 	run.NoItems = run.GetNoItems() && run.GetInfo().GetEnded() // an open run may have started a map since
 	receipt.AllPartitions = runlist.MayHaveMapped(b, key, run)
-	receipt.Origins, receipt.Related = runlist.Origins(b.Kind(), run), run.GetRelated()
+	receipt.Origins = runlist.Origins(b.Kind(), run)
+	receipt.Related = run.GetRelated()
 	receipt.MoreRelated = run.GetMoreRelated() || !run.GetRelatedKnown()
 }
 
@@ -146,7 +148,8 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureS
 	if p != nil {
 		return nil, p
 	}
-	first, last := uint64(1), uint64(e.Reader.Partitions())
+	first := uint64(1)
+	last := uint64(e.Reader.Partitions())
 	if values.Has("partition") {
 		n, err := strconv.ParseUint(values.Get("partition"), 10, 64)
 		if err != nil || n < first || n > last {
@@ -159,7 +162,8 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureS
 		s.Complete = true
 		return s, nil
 	}
-	answers, problems := make([]messages.Erasures, last-first+1), make([]error, last-first+1)
+	answers := make([]messages.Erasures, last-first+1)
+	problems := make([]error, last-first+1)
 	var asked sync.WaitGroup
 	for i := range answers {
 		asked.Go(func() {
@@ -179,7 +183,8 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureS
 		if problems[i] == nil {
 			s.Add(first+uint64(i), &answers[i], members)
 		} else {
-			s.Unanswered, s.Problem = append(s.Unanswered, first+uint64(i)), cmp.Or(s.Problem, problems[i].Error())
+			s.Unanswered = append(s.Unanswered, first+uint64(i))
+			s.Problem = cmp.Or(s.Problem, problems[i].Error())
 		}
 	}
 	s.Complete = len(s.Pending)+len(s.Unanswered) == 0

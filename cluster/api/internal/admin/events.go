@@ -178,7 +178,8 @@ func parseEventFilter(r *http.Request) (*eventFilter, *httpio.Problem) {
 func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *apitypes.RingEventView {
 	e := new(messages.RingEvent)
 	if err := proto.Unmarshal(row.GetPayload(), e); err != nil {
-		e.Kind, e.Text = row.GetType(), fmt.Sprintf("this version of Ringmaster cannot decode the event: %v", err)
+		e.Kind = row.GetType()
+		e.Text = fmt.Sprintf("this version of Ringmaster cannot decode the event: %v", err)
 	}
 	v := &apitypes.RingEventView{
 		Position: string(at), Time: time.Unix(0, row.GetTime()).UTC(), Type: e.GetKind(), Epoch: e.GetEpoch(),

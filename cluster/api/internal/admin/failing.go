@@ -67,7 +67,8 @@ func (f *Failing) serve(r *http.Request, action messages.FailingAction) (any, *h
 func parseFailing(
 	r *http.Request, action messages.FailingAction, count uint64,
 ) (*messages.AskFailing, []uint64, *httpio.Problem) {
-	query, rest := r.URL.Query(), r.Clone(r.Context())
+	query := r.URL.Query()
+	rest := r.Clone(r.Context())
 	ids := query["id"]
 	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool {
 		return strings.HasPrefix(p, "id=")
@@ -96,7 +97,8 @@ func parseFailing(
 		if partition == 0 || partition > count {
 			return nil, nil, httpio.Invalid("%.40q is not the ID of failing work in this cluster; 'ringmaster failing' lists them", id)
 		}
-		ask.Ids, partitions = append(ask.Ids, id), append(partitions, partition)
+		ask.Ids = append(ask.Ids, id)
+		partitions = append(partitions, partition)
 	}
 	for partition := uint64(1); len(ids) == 0 && partition <= count; partition++ {
 		partitions = append(partitions, partition)
@@ -108,7 +110,8 @@ func parseFailing(
 func (f *Failing) askAll(
 	ctx context.Context, ask *messages.AskFailing, partitions []uint64, timeout time.Duration,
 ) *apitypes.FailingView {
-	lists, problems := make([]messages.FailingList, len(partitions)), make([]error, len(partitions))
+	lists := make([]messages.FailingList, len(partitions))
+	problems := make([]error, len(partitions))
 	var asked sync.WaitGroup
 	for i, partition := range partitions {
 		asked.Go(func() {
@@ -127,12 +130,16 @@ func (f *Failing) askAll(
 	var work []*messages.FailingWork
 	for i, partition := range partitions {
 		if problems[i] != nil {
-			view.Unanswered, view.Problem = append(view.Unanswered, partition), problems[i].Error()
+			view.Unanswered = append(view.Unanswered, partition)
+			view.Problem = problems[i].Error()
 			continue
 		}
 		l := &lists[i]
-		view.Total, view.Pending, view.Failed = view.Total+l.GetTotal(), view.Pending+l.GetPending(), view.Failed+l.GetFailed()
-		view.Succeeded, view.Discarded = view.Succeeded+l.GetSucceeded(), view.Discarded+l.GetDiscarded()
+		view.Total += l.GetTotal()
+		view.Pending += l.GetPending()
+		view.Failed += l.GetFailed()
+		view.Succeeded += l.GetSucceeded()
+		view.Discarded += l.GetDiscarded()
 		work = append(work, l.GetWork()...)
 		for _, id := range ask.GetIds() {
 			acts := ask.GetAction() != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED

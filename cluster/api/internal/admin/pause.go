@@ -59,7 +59,7 @@ func (ps *Pause) change(r *http.Request, resume bool) (*messages.Table, *httpio.
 	defer cancel()
 	// Before level 3, the table's master may run a program that lacks the command.
 	table, p := newestTable(ctx, ps.Engine, ps.Names)
-	if p != nil || resume && table.GetPausedWork() == nil {
+	if p != nil || (resume && table.GetPausedWork() == nil) {
 		return table, p
 	}
 	if level := ring.Finalized(table); !feature.Pauses.At(level) {

@@ -88,7 +88,8 @@ func (rb *Rebalance) serveApply(r *http.Request) (*apitypes.ApplyView, *httpio.P
 	}
 	out := &apitypes.ApplyView{Node: rb.Names.Self(), ID: id, Epoch: view.GetEpoch(), Moving: len(view.GetPlan())}
 	if approved := table.GetApproved(); approved.GetId() == id {
-		out.Already, out.Moving = true, len(approved.GetAssignments())
+		out.Already = true
+		out.Moving = len(approved.GetAssignments())
 		return out, nil
 	}
 	if view.GetPlanId() != id || len(view.GetPlan()) == 0 {

@@ -65,7 +65,8 @@ func (s *Status) read(ctx context.Context) (*apitypes.Status, error) {
 		status.Kinds = append(status.Kinds, b.Kind())
 	}
 	slices.Sort(status.Kinds)
-	status.Access, status.AccessProblem = s.Access.mode(), s.Access.problem()
+	status.Access = s.Access.mode()
+	status.AccessProblem = s.Access.problem()
 	status.Reasons = status.Unready()
 	status.Ready = len(status.Reasons) == 0
 	if status.Reasons == nil {
@@ -158,7 +159,7 @@ func serveChecks(w http.ResponseWriter, status *apitypes.Status, reasons []strin
 		check("not draining", !status.Draining)
 		ready := true
 		for _, p := range status.Partitions {
-			ready = ready && (p.Role == apitypes.RoleNone || p.Master != "" && p.Role != apitypes.RoleStopped)
+			ready = ready && (p.Role == apitypes.RoleNone || (p.Master != "" && p.Role != apitypes.RoleStopped))
 		}
 		check("masters", ready && status.Epoch > 0)
 		check("replicas", status.Lacks == "" && status.Epoch > 0)

@@ -79,7 +79,8 @@ func (t *Tasks) serveCluster(r *http.Request) (any, *httpio.Problem) {
 	values.Del("node")
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
-	lists, problems := make([]*apitypes.TasksView, len(members)), make([]error, len(members))
+	lists := make([]*apitypes.TasksView, len(members))
+	problems := make([]error, len(members))
 	var asked sync.WaitGroup
 	for i, m := range members {
 		asked.Go(func() {
@@ -138,7 +139,8 @@ func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *ht
 
 // addTasks adds the tasks of one node to the cluster's view.
 func addTasks(all, node *apitypes.TasksView) {
-	all.Tasks, all.Total = append(all.Tasks, node.Tasks...), all.Total+node.Total
+	all.Tasks = append(all.Tasks, node.Tasks...)
+	all.Total += node.Total
 	for _, c := range node.Counts {
 		at, found := slices.BinarySearchFunc(all.Counts, c, func(a, b apitypes.TaskCount) int {
 			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
@@ -157,7 +159,8 @@ func (t *Tasks) redact(ctx context.Context, view *apitypes.TasksView) *apitypes.
 	for i := range view.Tasks {
 		task := &view.Tasks[i]
 		kind, _, _ := strings.Cut(task.Actor, "/")
-		task.Label, task.LastError = handlerText(caller, kind, task.Label), handlerText(caller, kind, task.LastError)
+		task.Label = handlerText(caller, kind, task.Label)
+		task.LastError = handlerText(caller, kind, task.LastError)
 	}
 	return view
 }

@@ -75,7 +75,8 @@ func (t *Timeline) serveTimeline(r *http.Request) (any, *httpio.Problem) {
 			events = append(events, stored.Events[i].InTimeline())
 		}
 	}
-	view.Events, view.More = append([]apitypes.TimelineEvent{}, apitypes.NewestFirst(events, f.limit)...), len(events) > f.limit
+	view.Events = append([]apitypes.TimelineEvent{}, apitypes.NewestFirst(events, f.limit)...)
+	view.More = len(events) > f.limit
 	return view, nil
 }
 

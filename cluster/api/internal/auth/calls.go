@@ -34,7 +34,8 @@ func SetCaller(call *messages.Call, i *access.Identity) {
 	}
 	call.KeyAlias = scoped(scope, call.GetKeyAlias())
 	if ask := call.GetQuestion().GetOutcome(); ask.GetRequest() != nil {
-		ask.Request.Client, ask.KeyAlias = scoped(scope, ask.GetRequest().GetClient()), nil
+		ask.Request.Client = scoped(scope, ask.GetRequest().GetClient())
+		ask.KeyAlias = nil
 	}
 }
 

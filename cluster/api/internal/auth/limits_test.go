@@ -15,7 +15,8 @@ func user(name string) *access.Identity {
 }
 
 func TestUserLimits(t *testing.T) {
-	l, now := NewUserLimits(10, 1, Shares{}), time.Now()
+	l := NewUserLimits(10, 1, Shares{})
+	now := time.Now()
 	l.now, l.usersMax = func() time.Time { return now }, 2
 	for i := range 20 {
 		if p := l.Admit(user("a")); p != nil {
@@ -53,10 +54,12 @@ func TestUserLimits(t *testing.T) {
 }
 
 func TestRetryAfterCoversTheWholeRequest(t *testing.T) {
-	l, now := NewUserLimits(10, 1, Shares{}), time.Now()
+	l := NewUserLimits(10, 1, Shares{})
+	now := time.Now()
 	l.now = func() time.Time { return now }
 	request := func() *httpio.Problem { return cmp.Or(l.Admit(user("a")), l.AdmitN(user("a"), 15)) }
-	first, second := request(), request()
+	first := request()
+	second := request()
 	if first != nil || second == nil {
 		t.Fatalf("the first request: %+v; the second: %+v", first, second)
 	}
@@ -67,7 +70,8 @@ func TestRetryAfterCoversTheWholeRequest(t *testing.T) {
 }
 
 func TestSharesOfUsers(t *testing.T) {
-	l, now := NewUserLimits(10, 1, Shares{CallBytes: 100, UnreadBytes: 100}), time.Now()
+	l := NewUserLimits(10, 1, Shares{CallBytes: 100, UnreadBytes: 100})
+	now := time.Now()
 	l.now = func() time.Time { return now }
 	if l.Take(user("a"), CallBytes, 500) != nil || l.Take(user("b"), CallBytes, 60) != nil ||
 		l.Take(access.Everyone(), CallBytes, 500) != nil {

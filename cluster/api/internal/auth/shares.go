@@ -61,9 +61,11 @@ func (l *UserLimits) rejectShare(i *access.Identity, pool Pool) *httpio.Problem 
 	limit, has := "memory", "calls in flight that fill one user's share of this node's memory (--memory)"
 	switch pool {
 	case Requests:
-		limit, has = "calls", fmt.Sprintf("%d open requests, the limit (twice --user-rate, plus --user-streams)", l.shares[pool])
+		limit = "calls"
+		has = fmt.Sprintf("%d open requests, the limit (twice --user-rate, plus --user-streams)", l.shares[pool])
 	case Calls:
-		limit, has = "calls", fmt.Sprintf("%d calls in flight, the limit (twice --user-rate)", l.shares[pool])
+		limit = "calls"
+		has = fmt.Sprintf("%d calls in flight, the limit (twice --user-rate)", l.shares[pool])
 	case BatchBytes, UnreadBytes:
 		has = "unread replies that fill one user's share of this node's memory (--memory)"
 	}

@@ -85,7 +85,8 @@ func (s *Server) validate(caller *access.Identity, in *batchpb.Call) (checked, *
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(), Delete: in.GetDelete(),
 		TimeoutMs: in.GetTimeoutMs(), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
 	}
-	if id, name := (actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}), dispatch.MethodOf(c); !caller.AllowsActor(access.Call, id, name) {
+	id := (actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()})
+	if name := dispatch.MethodOf(c); !caller.AllowsActor(access.Call, id, name) {
 		return checked{}, s.problemOf(auth.ForbiddenReply(caller, access.Call, id, name))
 	}
 	m, u := s.methodOf(c)

@@ -167,8 +167,12 @@ func (s *Server) viewOf(r *result, in *apitypes.BatchCall) apitypes.BatchResult 
 		v.Status, v.Error = p.Status, &p.Problem
 	}
 	if reply := r.receipt(); reply != nil {
-		v.Node, v.Term, v.Index = s.cfg.Names.Of(reply.GetMasterNode()), reply.GetTerm(), reply.GetIndex()
-		v.Version, v.Replayed, v.LagMillis = reply.GetVersion(), reply.GetReplayed(), reply.GetLagMs()
+		v.Node = s.cfg.Names.Of(reply.GetMasterNode())
+		v.Term = reply.GetTerm()
+		v.Index = reply.GetIndex()
+		v.Version = reply.GetVersion()
+		v.Replayed = reply.GetReplayed()
+		v.LagMillis = reply.GetLagMs()
 	}
 	return v
 }

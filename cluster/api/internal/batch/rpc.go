@@ -19,7 +19,8 @@ func (s *Server) invoke(
 	if p != nil {
 		return nil, httpio.RPCError(httpio.InvalidReply(p.Message))
 	}
-	caller, calls := s.cfg.Callers.Of(ctx).Identity, req.Msg.GetCalls()
+	caller := s.cfg.Callers.Of(ctx).Identity
+	calls := req.Msg.GetCalls()
 	results, err := s.run(ctx, &d, len(calls), func(i int) (checked, *httpio.Problem) { return s.check(caller, calls[i]) })
 	if err != nil {
 		return nil, httpio.RPCError(unfinished("the batch"))
@@ -40,19 +41,26 @@ func unfinished(request string) *messages.Reply {
 
 // messagesOf converts results to protobuf.
 func (s *Server) messagesOf(results []result) []*batchpb.Result {
-	values, list := make([]batchpb.Result, len(results)), make([]*batchpb.Result, len(results))
+	values := make([]batchpb.Result, len(results))
+	list := make([]*batchpb.Result, len(results))
 	for i := range results {
 		r, out := &results[i], &values[i]
 		list[i] = out
-		out.Id, out.Partition, out.Traceparent = r.id, r.reply.GetPartition(), s.traceparent(r)
+		out.Id = r.id
+		out.Partition = r.reply.GetPartition()
+		out.Traceparent = s.traceparent(r)
 		if p := s.failure(r); p != nil {
 			out.Error = errorOf(p)
 		} else {
 			out.Payload = r.reply.GetPayload()
 		}
 		if reply := r.receipt(); reply != nil {
-			out.Node, out.Term, out.Index = s.cfg.Names.Of(reply.GetMasterNode()), reply.GetTerm(), reply.GetIndex()
-			out.Version, out.Replayed, out.LagMs = reply.GetVersion(), reply.GetReplayed(), reply.GetLagMs()
+			out.Node = s.cfg.Names.Of(reply.GetMasterNode())
+			out.Term = reply.GetTerm()
+			out.Index = reply.GetIndex()
+			out.Version = reply.GetVersion()
+			out.Replayed = reply.GetReplayed()
+			out.LagMs = reply.GetLagMs()
 		}
 	}
 	return list

@@ -44,7 +44,8 @@ func (s *Server) stream(ctx context.Context, conn *bidiStream) error {
 	if p != nil {
 		return httpio.RPCError(httpio.InvalidReply(p.Message))
 	}
-	x, client := exchangeOf(ctx), s.cfg.Callers.Of(ctx)
+	x := exchangeOf(ctx)
+	client := s.cfg.Callers.Of(ctx)
 	release, refusal := s.admit(client.Identity)
 	if refusal != nil {
 		conn.ResponseTrailer().Set(apitypes.HeaderDrained, "true")

@@ -72,7 +72,8 @@ func (s *Server) runTogether(
 	if p := s.cfg.Callers.Limits.AdmitN(caller, count); p != nil {
 		return nil, p
 	}
-	read, results := &messages.ReadTogether{}, make([]result, count)
+	read := &messages.ReadTogether{}
+	results := make([]result, count)
 	for i := range results {
 		c, p := validate(caller, i)
 		if p == nil {

@@ -62,7 +62,7 @@ func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *httpio
 	path.kind = &dispatch.Kind{}
 	route, serve := a.route(r, path)
 	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) ||
-		route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete {
+		(route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete) {
 		return httpio.MatchRejected(unknown)
 	}
 	return httpio.MatchTo(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {
@@ -89,7 +89,7 @@ func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve se
 		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteLive, (*Actors).serveLive)
 	case path.kind == nil || path.parts > 3:
 		return httpio.RouteCall, (*Actors).serveCall
-	case path.parts == 1 || path.parts == 2 && path.raw[1] == "":
+	case path.parts == 1 || (path.parts == 2 && path.raw[1] == ""):
 		return orNotAllowed(r, path, http.MethodGet, reads, listRoute(r), (*Actors).serveList)
 	case path.parts == 2 && path.raw[1] == httpio.WatchName && r.Method != http.MethodDelete:
 		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteWatchKind, (*Actors).serveWatch)

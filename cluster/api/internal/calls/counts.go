@@ -92,7 +92,8 @@ func (s *sample) count(ctx context.Context) (count uint64, precision string, err
 	if partitions == 0 {
 		return 0, "", directory.NoCluster()
 	}
-	counts, errs := make([]uint64, partitions), make([]error, partitions)
+	counts := make([]uint64, partitions)
+	errs := make([]error, partitions)
 	done := 0
 	for done < partitions && s.seen.Load() < sampleActors {
 		// A wave has the partitions that the sample still needs, if they are like the earlier ones.
@@ -130,7 +131,8 @@ func (s *sample) countIn(ctx context.Context, partition uint64) (count uint64, e
 		if err := cmp.Or(actors.FromReply(reply), proto.Unmarshal(reply.GetPayload(), list)); err != nil {
 			return 0, err
 		}
-		count, after = count+list.GetCount(), list.GetNextAfter()
+		count += list.GetCount()
+		after = list.GetNextAfter()
 		seen := s.seen.Add(list.GetCount())
 		if !list.GetMore() {
 			return count, nil

@@ -82,7 +82,9 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	proxy := &httputil.ReverseProxy{
 		Transport: f.Transport, FlushInterval: -1, ErrorLog: slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug),
 		Rewrite: func(p *httputil.ProxyRequest) {
-			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.Host = scheme, ring.MemberByName(f.Engine.Table(), name).GetApiAddress(), ""
+			p.Out.URL.Scheme = scheme
+			p.Out.URL.Host = ring.MemberByName(f.Engine.Table(), name).GetApiAddress()
+			p.Out.Host = ""
 			p.Out.Header.Set(apitypes.HeaderForwarded, name)
 			p.Out.Header.Del(access.HeaderIdentity)
 			if f.Callers.Policy != nil && p.In.Header.Get("Authorization") == "" {

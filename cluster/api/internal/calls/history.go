@@ -95,7 +95,8 @@ func parseHistoryQuery(r *http.Request) (q historyQuery, p *httpio.Problem) {
 	if p != nil {
 		return q, p
 	}
-	q.limit, q.show = historyDefault, values.Get("show")
+	q.limit = historyDefault
+	q.show = values.Get("show")
 	var err error
 	if text := values.Get("limit"); text != "" {
 		q.limit, err = strconv.Atoi(text)

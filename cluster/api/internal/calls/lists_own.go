@@ -103,7 +103,8 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 		if err != nil {
 			return nil, err
 		}
-		all.Actors, all.Next = append(all.Actors, part.Actors...), part.Next
+		all.Actors = append(all.Actors, part.Actors...)
+		all.Next = part.Next
 		all.Count, all.LagMillis = all.Count+part.Count, max(all.LagMillis, part.LagMillis)
 		if all.Next != "" {
 			break

@@ -138,7 +138,7 @@ type liveEvents struct {
 func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	v := e.first
 	e.first = nil
-	if v == nil || e.firstIsKnown && !meets(v, e.until) {
+	if v == nil || (e.firstIsKnown && !meets(v, e.until)) {
 		var err *actors.Error
 		v, err = e.subscriber.Take(wake)
 		if err != nil {

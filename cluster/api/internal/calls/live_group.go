@@ -138,7 +138,7 @@ func (g *LiveGroup) nextDue(wake func()) *groupQuery {
 
 // Take implements [streams.Source].
 func (g *LiveGroup) Take(wake func()) (events []byte, last bool) {
-	for len(g.unsent) == 0 || len(g.unsent) == 1 && len(g.unsent[0]) < groupWriteBytes {
+	for len(g.unsent) == 0 || (len(g.unsent) == 1 && len(g.unsent[0]) < groupWriteBytes) {
 		q := g.nextDue(wake)
 		if q == nil {
 			break
@@ -177,7 +177,8 @@ func (g *LiveGroup) advance(q *groupQuery) {
 }
 
 func (g *LiveGroup) addValue(q *groupQuery, v *hub.Value) error {
-	digest, known := eventID(v), q.known
+	digest := eventID(v)
+	known := q.known
 	q.known = ""
 	if rejection := actors.FromReply(v.Reply); rejection != nil {
 		g.addError(q.position, digest, httpio.ProblemOf(rejection, g.names))

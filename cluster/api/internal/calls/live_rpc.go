@@ -72,7 +72,8 @@ func (s *Services) streamLive(ctx context.Context, m *dispatch.Method, r *servic
 	defer sub.Close()
 	v, failure := sub.First(ctx, s.Parser.Timeouts.Default)
 	for ; v != nil; v, failure = sub.Next(ctx) {
-		reply, err := v.Reply.GetPayload(), actors.FromReply(v.Reply)
+		reply := v.Reply.GetPayload()
+		err := actors.FromReply(v.Reply)
 		if err == nil && json {
 			reply, err = valueJSON(m, v)
 		}

@@ -116,7 +116,8 @@ const deletionTurn = "delete"
 func (o *Outcomes) resolve(
 	ctx context.Context, c *messages.Call, age, timeout time.Duration,
 ) (*messages.OutcomeOf, *messages.Reply, error) {
-	caller, actor := o.Callers.Of(ctx), actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
+	caller := o.Callers.Of(ctx)
+	actor := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 	auth.SetCaller(c, caller.Identity)
 	id := c.GetRequest()
 	allows := func(method string) bool { return caller.AllowsActor(access.Call, actor, method) }

@@ -112,12 +112,14 @@ func (ps Parser) SetIdempotencyKey(call *messages.Call, key string) *httpio.Prob
 		return p
 	}
 	call.Request = wire.KeyRequestID(call.GetKind(), call.GetKey(), key)
-	call.IdempotencyKey, call.KeyAlias = true, wire.KeyAlias(call.GetKind(), call.GetKey(), key)
+	call.KeyAlias = wire.KeyAlias(call.GetKind(), call.GetKey(), key)
+	call.IdempotencyKey = true
 	return nil
 }
 
 func (ps Parser) checkIdempotencyKey(key string) *httpio.Problem {
-	if n, most := len(wire.BareKey(key)), ps.IdempotencyKeyBytes; n == 0 || n > most {
+	most := ps.IdempotencyKeyBytes
+	if n := len(wire.BareKey(key)); n == 0 || n > most {
 		return httpio.Invalid("%s has %d bytes; it must have 1 to %d", apitypes.HeaderIdempotencyKey, n, most)
 	}
 	return nil
@@ -133,7 +135,8 @@ type identifiedRequest interface {
 
 // setRequestID gives a command the request ID that its caller chose, if any.
 func (ps Parser) setRequestID(call *messages.Call, in identifiedRequest) error {
-	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
+	key := in.GetIdempotencyKey()
+	switch session := in.GetSession(); {
 	case call.GetQuery():
 	case key != "" && len(session) > 0:
 		return httpio.RPCError(httpio.InvalidReply("idempotency_key and session both name the request; give one of them"))
@@ -154,7 +157,8 @@ func (ps Parser) setRequestID(call *messages.Call, in identifiedRequest) error {
 // outcomeCall identifies the call whose outcome the caller wants.
 func (ps Parser) outcomeCall(in *messages.OutcomeRequest) (*messages.Call, error) {
 	call := &messages.Call{Kind: in.GetKind(), Key: in.GetKey()}
-	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
+	key := in.GetIdempotencyKey()
+	switch session := in.GetSession(); {
 	case key != "" && len(session) > 0:
 		return nil, errors.New("idempotency_key and session both name the request; give one of them")
 	case len(session) > 0:

@@ -46,7 +46,8 @@ func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *message
 		StateBytes: len(a.GetState()), Timers: []apitypes.TimerView{}, Buckets: []apitypes.BucketView{},
 	}
 	if k.Behavior == nil {
-		v.Payload, v.Note = base64.StdEncoding.EncodeToString(a.GetState()), "no node serves the kind, so the state is shown in base64"
+		v.Payload = base64.StdEncoding.EncodeToString(a.GetState())
+		v.Note = "no node serves the kind, so the state is shown in base64"
 	} else {
 		c := apitypes.ContentOf(string(k.Behavior.State().Descriptor().FullName()), k.Behavior.State().New().Interface(), a.GetState())
 		v.State, v.Payload, v.Note = c.JSON, c.Payload, c.Note
@@ -62,7 +63,8 @@ func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *message
 		v.Locked.Error = l.GetReason()
 	}
 	if pending := a.GetSends(); pending != nil {
-		v.Sends, v.SendsTotal = []apitypes.SendView{}, pending.GetTotal()
+		v.Sends = []apitypes.SendView{}
+		v.SendsTotal = pending.GetTotal()
 		for _, s := range pending.GetSends() {
 			v.Sends = append(v.Sends, apitypes.SendView{
 				To: s.GetKind() + "/" + s.GetKey(), Method: s.GetMethod(), Since: time.Unix(0, s.GetSince()).UTC(),
@@ -80,7 +82,9 @@ func timerView(k *dispatch.Kind, t *messages.TimerChange) apitypes.TimerView {
 		v.Every = every.String()
 	}
 	if v.Every != "" || timer.GetCron() != "" {
-		v.Cron, v.Zone, v.MissedMax = timer.GetCron(), timer.GetZone(), timer.GetMissedMax()
+		v.Cron = timer.GetCron()
+		v.Zone = timer.GetZone()
+		v.MissedMax = timer.GetMissedMax()
 		policy := strings.TrimPrefix(strings.ToLower(timer.GetPolicy().String()), "timer_policy_")
 		v.Policy = strings.TrimSuffix(policy, "_unspecified")
 	}

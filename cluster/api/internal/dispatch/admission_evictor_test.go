@@ -11,7 +11,9 @@ func TestEvictorEvictsTheEntryWithTheOldestProgress(t *testing.T) {
 	p := NewEvictor(100)
 	var evicted []string
 	track := func(name string) *Entry { return p.Track(func() { evicted = append(evicted, name) }) }
-	slow, stalled, fast := track("slow"), track("stalled"), track("fast")
+	slow := track("slow")
+	stalled := track("stalled")
+	fast := track("fast")
 	slow.Progress(30)
 	stalled.Progress(30)
 	slow.Progress(40)

@@ -29,7 +29,8 @@ func NewHandlers(limit int) *Handlers {
 // enter counts the handler of a call to an actor with this key, and reports whether it fits. leave must follow in any case.
 func (h *Handlers) enter(key string) (lane *atomic.Int64, fits bool) {
 	lane = &h.lanes[maphash.String(h.seed, key)%lanes]
-	inLane, total := lane.Add(1), h.total.Add(1)
+	inLane := lane.Add(1)
+	total := h.total.Add(1)
 	return lane, total <= h.limit || inLane <= max(h.limit/lanes, 1)
 }
 

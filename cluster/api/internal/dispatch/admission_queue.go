@@ -96,11 +96,13 @@ func NewAdmissionQueue(submit func(*messages.Call, func(*messages.Reply)), limit
 // Submit starts a call now or later, and never blocks. The wait counts toward the call's timeout.
 // Questions to partitions and long polls have limits of their own, and operators must reach the engine's actors.
 func (q *AdmissionQueue) Submit(c *messages.Call, done func(*messages.Reply)) {
-	if c.GetQuestion() != nil && c.GetQuestion().GetTogether() == nil || c.GetFollow() != nil || actors.ReservedKind(c.GetKind()) {
+	if (c.GetQuestion() != nil && c.GetQuestion().GetTogether() == nil) || c.GetFollow() != nil || actors.ReservedKind(c.GetKind()) {
 		q.submit(c, done)
 		return
 	}
-	l, reply, limit := &q.lanes[maphash.String(q.seed, c.GetKey())%lanes], q.replyOf(c), q.limit()
+	l := &q.lanes[maphash.String(q.seed, c.GetKey())%lanes]
+	reply := q.replyOf(c)
+	limit := q.limit()
 	q.mu.Lock()
 	if cost := weight(c) + *reply; len(l.queue) == 0 && q.reserve(l, cost, limit) {
 		q.mu.Unlock()
@@ -108,7 +110,7 @@ func (q *AdmissionQueue) Submit(c *messages.Call, done func(*messages.Reply)) {
 		return
 	}
 	// An actor with a long queue leaves half of the room to others.
-	full := q.waiting >= waitingShare*limit || q.waiting >= limit && len(l.queue)*weight(c) >= limit
+	full := q.waiting >= waitingShare*limit || (q.waiting >= limit && len(l.queue)*weight(c) >= limit)
 	if !full {
 		q.enqueue(l, c, done)
 	}
@@ -179,7 +181,8 @@ func (q *AdmissionQueue) signalFreed() { sched.Notify(q.freed) }
 // enqueue lets a call wait for three quarters of its timeout. Started later, it would likely end with an
 // unknown outcome.
 func (q *AdmissionQueue) enqueue(l *lane, c *messages.Call, done func(*messages.Reply)) {
-	now, timeout := time.Now(), cmp.Or(time.Duration(c.GetTimeoutMs())*time.Millisecond, defaultTimeout)
+	now := time.Now()
+	timeout := cmp.Or(time.Duration(c.GetTimeoutMs())*time.Millisecond, defaultTimeout)
 	l.queue = append(l.queue, &waiter{call: c, done: done, since: now, deadline: now.Add(timeout / 4 * 3)})
 	q.waiting += weight(c)
 	q.delayed.Add(1)
@@ -191,7 +194,8 @@ func (q *AdmissionQueue) enqueue(l *lane, c *messages.Call, done func(*messages.
 
 func (q *AdmissionQueue) reject(c *messages.Call, done func(*messages.Reply)) {
 	q.rejected.Add(1)
-	full, limit := "calls in flight", q.limit()
+	full := "calls in flight"
+	limit := q.limit()
 	if q.Responses.full(limit) {
 		full, limit = "replies that clients have not read", UnreadShare*limit
 	}
@@ -232,7 +236,8 @@ func (q *AdmissionQueue) startWaiting() bool {
 			continue
 		}
 		w := l.queue[0]
-		reply, size := q.replyOf(w.call), weight(w.call)
+		reply := q.replyOf(w.call)
+		size := weight(w.call)
 		cost := size + *reply
 		if !q.reserve(l, cost, limit) {
 			continue

@@ -31,7 +31,8 @@ func newBed() *bed {
 	b.AdmissionQueue = NewAdmissionQueue(func(c *messages.Call, done func(*messages.Reply)) {
 		b.lock.Lock()
 		defer b.lock.Unlock()
-		b.started, b.open = append(b.started, c), append(b.open, done)
+		b.started = append(b.started, c)
+		b.open = append(b.open, done)
 	}, func() int { return limit })
 	return b
 }

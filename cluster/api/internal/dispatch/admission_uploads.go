@@ -113,7 +113,8 @@ func (u *Upload) endAdvance() {
 	u.pool.mu.Lock()
 	defer u.pool.mu.Unlock()
 	if !u.released {
-		u.promised, u.timer = 0, time.AfterFunc(lease-advance, u.Release)
+		u.timer = time.AfterFunc(lease-advance, u.Release)
+		u.promised = 0
 		u.hold(u.cost())
 		u.pool.grant()
 	}

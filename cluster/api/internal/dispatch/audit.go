@@ -97,7 +97,8 @@ func (a *Auditor) Begin(address string, caller *access.Identity, c *messages.Cal
 	others := PutTogether(c)
 	return func(r *messages.Reply) {
 		if r.GetCode() != messages.Code_CODE_OK {
-			e.Result, e.Cause = access.ResultFailed, actors.CodeName(r.GetCode())
+			e.Result = access.ResultFailed
+			e.Cause = actors.CodeName(r.GetCode())
 		}
 		a.add(e, repair, id.String())
 		if r.GetCode() != messages.Code_CODE_OK { // only the master validates the other actors' names
@@ -118,7 +119,8 @@ func (a *Auditor) add(e access.Entry, repair, actor string) {
 	}
 	i := slices.IndexFunc(a.pending, func(line *auditLine) bool { return line.entry == e && line.repair == repair })
 	if i < 0 {
-		i, a.pending = len(a.pending), append(a.pending, &auditLine{entry: e, repair: repair, time: time.Now()})
+		i = len(a.pending)
+		a.pending = append(a.pending, &auditLine{entry: e, repair: repair, time: time.Now()})
 	}
 	line := a.pending[i]
 	if slices.Contains(line.names, actor) { // a large actor takes several calls
@@ -140,7 +142,8 @@ func (a *Auditor) Flush() {
 	a.mu.Unlock()
 	for _, line := range lines {
 		e := line.entry
-		e.Time, e.Target = line.time, strings.Join(line.names, ", ")
+		e.Time = line.time
+		e.Target = strings.Join(line.names, ", ")
 		if line.count > len(line.names) {
 			e.Target += ", ..."
 		}

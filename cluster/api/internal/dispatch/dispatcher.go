@@ -63,7 +63,8 @@ func (d *Dispatcher) CallNeeding(ctx context.Context, needs access.Permission, m
 	if d.Callers.Policy != nil {
 		caller = d.Callers.Of(ctx).Identity
 		// The guard cannot see a key that is in the request's message.
-		id, method := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}, MethodOf(c)
+		id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
+		method := MethodOf(c)
 		if !caller.AllowsActor(needs, id, method) {
 			return auth.ForbiddenReply(caller, needs, id, method)
 		}
@@ -115,7 +116,8 @@ func (d *Dispatcher) Submit(caller *access.Identity, c *messages.Call, done func
 		d.Engine.Submit(c, done)
 		return
 	}
-	limits, cost := d.Callers.Limits, d.Cost(c)
+	limits := d.Callers.Limits
+	cost := d.Cost(c)
 	if p := limits.Take(caller, auth.Calls, 1); p != nil {
 		done(httpio.OverloadedReply(p))
 		return

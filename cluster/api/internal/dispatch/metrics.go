@@ -125,7 +125,8 @@ func histogramOf(metric any) apitypes.Histogram {
 		return h
 	}
 	from := read.GetHistogram()
-	h.Count, h.Sum = from.GetSampleCount(), from.GetSampleSum()
+	h.Count = from.GetSampleCount()
+	h.Sum = from.GetSampleSum()
 	for _, b := range from.GetBucket() {
 		h.Bounds = append(h.Bounds, b.GetUpperBound())
 		h.Counts = append(h.Counts, b.GetCumulativeCount())

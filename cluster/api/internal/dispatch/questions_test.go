@@ -28,7 +28,8 @@ func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		e := silentEngine{calls: make(chan *messages.Call, sent)}
-		qs, replies := NewQuestions(e, NewMetrics(), NewHandlers(1<<20)), make(chan *messages.Reply, 4*sent)
+		qs := NewQuestions(e, NewMetrics(), NewHandlers(1<<20))
+		replies := make(chan *messages.Reply, 4*sent)
 		waiting := 0
 		// Each type starts although the gates of the earlier ones are full.
 		for question, want := range map[*messages.Question]int{
@@ -84,7 +85,8 @@ func TestWaitingListsAreLimited(t *testing.T) {
 	const waiting, refused = 4, 3
 	synctest.Test(t, func(t *testing.T) {
 		qs := NewQuestions(silentEngine{}, NewMetrics(), NewHandlers(waiting*HandlerBytes))
-		started, errs := make(chan time.Duration, 2*listsMax), make(chan error, 2*listsMax)
+		started := make(chan time.Duration, 2*listsMax)
+		errs := make(chan error, 2*listsMax)
 		finish := make(chan struct{})
 		defer close(finish)
 		for range listsMax + waiting + refused {

@@ -18,7 +18,8 @@ func TestClientsDecodeEveryBlock(t *testing.T) {
 		}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		e, client := newEncoder(), hpack.NewDecoder(headerTableBytes, nil)
+		e := newEncoder()
+		client := hpack.NewDecoder(headerTableBytes, nil)
 		for range 20 {
 			if rapid.IntRange(0, 9).Draw(t, "resizes") == 9 {
 				limit := rapid.SampledFrom([]uint32{0, 31, 100, headerTableBytes, 1 << 16}).Draw(t, "limit")

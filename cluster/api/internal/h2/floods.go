@@ -36,7 +36,8 @@ type excess struct {
 
 // add counts a frame, and returns the excess. It needs the connection's mutex.
 func (e *excess) add(c *conn) float64 {
-	now, sent := time.Now(), c.sentData+c.sentHeaders
+	now := time.Now()
+	sent := c.sentData + c.sentHeaders
 	free := now.Sub(e.at).Seconds()*freePerSecond + float64(sent-e.sent)*freePerFrame
 	e.count, e.at, e.sent = max(e.count-free, 0)+1, now, sent
 	return e.count

@@ -31,7 +31,9 @@ func connect(t *testing.T, s *site, preface string) *peer {
 	}
 	t.Cleanup(func() { socket.Close() })
 	p := &peer{Framer: http2.NewFramer(socket, socket), t: t, socket: socket}
-	p.encoder, p.ReadMetaHeaders, p.AllowIllegalWrites = hpack.NewEncoder(&p.block), hpack.NewDecoder(headerTableBytes, nil), true
+	p.encoder = hpack.NewEncoder(&p.block)
+	p.ReadMetaHeaders = hpack.NewDecoder(headerTableBytes, nil)
+	p.AllowIllegalWrites = true
 	io.WriteString(socket, preface)
 	return p
 }
@@ -222,7 +224,8 @@ func TestStreamsAreLimited(t *testing.T) {
 }
 
 func TestHandlersOfCanceledRequestsAreLimited(t *testing.T) {
-	started, release := make(chan struct{}), make(chan struct{})
+	started := make(chan struct{})
+	release := make(chan struct{})
 	defer close(release)
 	p := dial(t, newSite(t, &patient, false, func(http.ResponseWriter, *http.Request) {
 		started <- struct{}{}

@@ -22,7 +22,8 @@ import (
 func framesOf(send func(p *peer)) []byte {
 	var frames bytes.Buffer
 	p := &peer{Framer: http2.NewFramer(&frames, nil)}
-	p.encoder, p.AllowIllegalWrites = hpack.NewEncoder(&p.block), true
+	p.encoder = hpack.NewEncoder(&p.block)
+	p.AllowIllegalWrites = true
 	p.WriteSettings()
 	send(p)
 	return frames.Bytes()
@@ -144,7 +145,8 @@ func checkWindows(t *testing.T, s *Server) {
 		c.mu.Lock()
 		total, extra := c.inflow.open+c.inflow.consumed, c.spareWindow
 		for _, st := range c.streams {
-			total, extra = total+st.body.Len(), extra+st.extraWindow
+			total += st.body.Len()
+			extra += st.extraWindow
 		}
 		if total != connWindow || extra != extraWindows || c.spareWindow < 0 {
 			t.Errorf("the window has %d of %d bytes, and %d of %d extra ones", total, connWindow, extra, extraWindows)
@@ -173,7 +175,8 @@ func checkFrames(t *testing.T, from io.Reader) {
 		switch f := frame.(type) {
 		case *http2.MetaHeadersFrame:
 			valid = valid && !ended[h.StreamID] && h.StreamID <= lastID
-			begun[h.StreamID], ended[h.StreamID] = true, f.StreamEnded()
+			begun[h.StreamID] = true
+			ended[h.StreamID] = f.StreamEnded()
 		case *http2.DataFrame:
 			valid = valid && begun[h.StreamID] && !ended[h.StreamID]
 			ended[h.StreamID] = f.StreamEnded()

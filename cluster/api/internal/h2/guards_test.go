@@ -84,7 +84,8 @@ func TestFloodsOfResetsDrainAndThenEndTheirConnection(t *testing.T) {
 				send(p, 2*i+1)
 				return p.WriteWindowUpdate(0, 1)
 			})()
-			if first, last := p.skipTo("GOAWAY"), p.skipTo("GOAWAY"); first != goingAway || !strings.HasSuffix(last, "ENHANCE_YOUR_CALM") {
+			first := p.skipTo("GOAWAY")
+			if last := p.skipTo("GOAWAY"); first != goingAway || !strings.HasSuffix(last, "ENHANCE_YOUR_CALM") {
 				t.Errorf("got %s, then %s", first, last)
 			}
 		})
@@ -201,7 +202,8 @@ func TestResponseWithoutAWindowTimesOut(t *testing.T) {
 		failed := make(chan error, 1)
 		p := dial(t, newSite(t, impatient(), false, writeForever(failed)), http2.Setting{ID: http2.SettingInitialWindowSize, Val: window})
 		p.request(1, true)
-		if got, err := p.skipTo("RST_STREAM"), <-failed; got != "RST_STREAM 1 INTERNAL_ERROR" || !errors.Is(err, os.ErrDeadlineExceeded) {
+		got := p.skipTo("RST_STREAM")
+		if err := <-failed; got != "RST_STREAM 1 INTERNAL_ERROR" || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("window %d: got %s, and the handler %v", window, got, err)
 		}
 		p.sync()

@@ -15,7 +15,8 @@ func TestWindowsOfAllConnectionsAreLimited(t *testing.T) {
 	const clients = 8
 	cfg := patient
 	cfg.WindowBytes = streamWindow
-	windows, leave := make(chan int), make(chan struct{})
+	windows := make(chan int)
+	leave := make(chan struct{})
 	var handlers sync.WaitGroup
 	handlers.Add(clients)
 	s := newSite(t, &cfg, false, func(_ http.ResponseWriter, r *http.Request) {
@@ -60,7 +61,9 @@ func TestFewRequestsWaitForAProcessor(t *testing.T) {
 }
 
 func TestBlockedStreamsAreCountedAndCanBeDropped(t *testing.T) {
-	unstarted, unread, ended := make(chan func(), 1), make(chan func(), 1), make(chan struct{}, 2)
+	unstarted := make(chan func(), 1)
+	unread := make(chan func(), 1)
+	ended := make(chan struct{}, 2)
 	counter := func(drops chan<- func()) Counter {
 		return func(_ int, drop func()) func() {
 			drops <- drop
@@ -68,7 +71,8 @@ func TestBlockedStreamsAreCountedAndCanBeDropped(t *testing.T) {
 		}
 	}
 	cfg := patient
-	cfg.Unstarted, cfg.Unread = counter(unstarted), counter(unread)
+	cfg.Unstarted = counter(unstarted)
+	cfg.Unread = counter(unread)
 	s := newSite(t, &cfg, false, func(w http.ResponseWriter, _ *http.Request) { w.Write(make([]byte, defaultWindow+1)) })
 	p := dial(t, s, http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow})
 	p.request(1, true)

@@ -35,11 +35,12 @@ const (
 // the others.
 func (c *conn) awaitTurn(st *stream, needs need) error {
 	st.needs = needs
-	if st.err != nil || c.canSend(st) && c.nextSender() == nil {
+	if st.err != nil || (c.canSend(st) && c.nextSender() == nil) {
 		return st.err
 	}
 	c.blocked = append(c.blocked, st)
-	stop, uncount := c.limitWait(st), c.countWait(st)
+	stop := c.limitWait(st)
+	uncount := c.countWait(st)
 	for st.err == nil && c.nextSender() != st {
 		c.wake()
 		st.changed.Wait()
@@ -60,7 +61,7 @@ func (c *conn) limitWait(st *stream) (stop func()) {
 		defer c.unlock()
 		switch {
 		case stopped:
-		case c.sentData == sent || st.needs == needsWindows && c.streamWindow(st) <= 0:
+		case c.sentData == sent || (st.needs == needsWindows && c.streamWindow(st) <= 0):
 			c.resetBlocked(st)
 		default:
 			sent = c.sentData
@@ -83,7 +84,8 @@ func (c *conn) countWait(st *stream) (stop func()) {
 	if count == nil {
 		return func() {}
 	}
-	bodyBytes, stopped := st.body.Cap(), make(chan struct{})
+	bodyBytes := st.body.Cap()
+	stopped := make(chan struct{})
 	timer := time.AfterFunc(delay, func() {
 		defer count(bodyBytes, func() {
 			c.mu.Lock()

@@ -84,7 +84,8 @@ func (q *queue) data(id uint32, payload []byte, last bool) {
 
 func (q *queue) headers(id uint32, fields []hpack.HeaderField, last bool) {
 	block := q.encoder.appendBlock(make([]byte, 0, 256), fields)
-	kind, flags := http2.FrameHeaders, http2.Flags(0)
+	kind := http2.FrameHeaders
+	flags := http2.Flags(0)
 	if last {
 		flags = http2.FlagHeadersEndStream
 	}

@@ -160,7 +160,7 @@ func (r *reader) onStreamError(header http2.FrameHeader, parsed bool, e http2.St
 	switch {
 	case header.Type == http2.FrameHeaders && !parsed && e.Cause == nil:
 		return errProtocol // the framer has skipped these headers, so it cannot decode later ones
-	case e.StreamID%2 == 0 || e.StreamID > c.lastID && header.Type != http2.FrameHeaders:
+	case e.StreamID%2 == 0 || (e.StreamID > c.lastID && header.Type != http2.FrameHeaders):
 		return errProtocol // a stream that never existed cannot be reset
 	}
 	c.lastID = max(c.lastID, e.StreamID)
@@ -181,7 +181,7 @@ func (r *reader) apply(frame http2.Frame) error {
 	st := c.streams[id]
 	switch frame.(type) {
 	case *http2.DataFrame, *http2.RSTStreamFrame, *http2.WindowUpdateFrame:
-		if id > c.lastID || id != 0 && id%2 == 0 {
+		if id > c.lastID || (id != 0 && id%2 == 0) {
 			return errProtocol // the stream never existed
 		}
 	}
@@ -278,7 +278,9 @@ func endRequest(st *stream) error {
 }
 
 func (r *reader) onData(st *stream, f *http2.DataFrame) error {
-	c, data, size := r.conn, f.Data(), int(f.Length) // size includes padding
+	c := r.conn
+	data := f.Data()
+	size := int(f.Length) // size includes padding
 	if size > c.inflow.open {
 		return http2.ConnectionError(http2.ErrCodeFlowControl)
 	}

@@ -29,7 +29,7 @@ func parseRequest(r *http.Request, f *http2.MetaHeadersFrame) (own http.Handler,
 		return nil, false
 	}
 	for _, field := range f.RegularFields() {
-		if ofConnection(field.Name) || field.Name == "te" && field.Value != "trailers" && field.Value != "" {
+		if ofConnection(field.Name) || (field.Name == "te" && field.Value != "trailers" && field.Value != "") {
 			return malformed(fmt.Sprintf("HTTP/2 does not allow the header %s: %.40q", field.Name, field.Value)), true
 		}
 	}
@@ -63,7 +63,8 @@ func ofConnection(name string) bool {
 }
 
 func headerOf(fields []hpack.HeaderField) http.Header {
-	h, values := make(http.Header, len(fields)), make([]string, len(fields))
+	h := make(http.Header, len(fields))
+	values := make([]string, len(fields))
 	for i, f := range fields {
 		name := canonicalNames.of(f.Name)
 		if earlier, ok := h[name]; ok {

@@ -70,7 +70,8 @@ func (w *response) WriteHeader(status int) {
 	if status != http.StatusOK {
 		fields[0].Value = strconv.Itoa(status)
 	}
-	w.needsType, w.needsLength = hasBody(status), hasBody(status)
+	w.needsType = hasBody(status)
+	w.needsLength = hasBody(status)
 	needsDate := true
 	for name, values := range w.header {
 		fields = appendFields(fields, name, values)

@@ -117,7 +117,8 @@ func TestHandlersSeeWhatNetHTTPShowsThem(t *testing.T) {
 		},
 	}
 	serve := func(w http.ResponseWriter, r *http.Request) { handlers[r.RequestURI](w, r) }
-	ours, standard := newSite(t, &patient, true, serve), newSite(t, nil, true, serve)
+	ours := newSite(t, &patient, true, serve)
+	standard := newSite(t, nil, true, serve)
 	for path := range handlers {
 		for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
 			ask := func(s *site) []any {

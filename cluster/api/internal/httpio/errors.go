@@ -16,7 +16,8 @@ import (
 func ProblemOf(err error, names *Names) *Problem {
 	e := asError(err)
 	p := NewProblem(StatusOf(e.Code), actors.CodeName(e.Code), e.Message)
-	p.Missing, p.RetryAfterMillis = e.Missing, e.RetryAfter.Milliseconds()
+	p.Missing = e.Missing
+	p.RetryAfterMillis = e.RetryAfter.Milliseconds()
 	if e.Committed {
 		p.Committed, p.Explain = true, apitypes.ErrorIDReplyMissing
 	}

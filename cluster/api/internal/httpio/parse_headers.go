@@ -59,7 +59,7 @@ func ParseFreshness(h http.Header) (directory.Freshness, *Problem) {
 	mode, rest, _ := strings.Cut(text, ";")
 	mode = strings.TrimSpace(mode)
 	switch {
-	case text == "" || mode == "linearizable" && rest == "":
+	case text == "" || (mode == "linearizable" && rest == ""):
 		return read, nil
 	case mode != "stale":
 		return read, Invalid("%s: %.60q is neither \"linearizable\" nor \"stale; max-lag=500ms\"", apitypes.HeaderRead, text)

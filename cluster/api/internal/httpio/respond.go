@@ -35,7 +35,8 @@ func JSON[T any](serve func(*http.Request) (T, *Problem)) http.HandlerFunc {
 
 // WriteBody sends a complete response that browsers neither cache nor reinterpret.
 func WriteBody(w http.ResponseWriter, status int, contentType string, body []byte) {
-	h, values := w.Header(), []string{contentType, strconv.Itoa(len(body)), "no-store", "nosniff"}
+	h := w.Header()
+	values := []string{contentType, strconv.Itoa(len(body)), "no-store", "nosniff"}
 	for i, name := range [...]string{"Content-Type", "Content-Length", "Cache-Control", "X-Content-Type-Options"} {
 		h[name] = values[i : i+1 : i+1] // Set would allocate for each header
 	}

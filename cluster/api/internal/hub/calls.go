@@ -144,7 +144,7 @@ func (lq *liveQuery) retry(vr *variant, r *messages.Reply) {
 	}
 	vr.failures, vr.failure = vr.failures+1, r
 	lq.failAll(vr, r, func(sub *Subscriber) bool {
-		return vr.failures >= failuresMax || sub.retriesItself || overloaded && sub.seen == nil
+		return vr.failures >= failuresMax || sub.retriesItself || (overloaded && sub.seen == nil)
 	})
 	if vr.failures >= failuresMax {
 		vr.failures = 0

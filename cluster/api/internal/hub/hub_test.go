@@ -139,7 +139,8 @@ func TestJoinersShareAReadThatBeganAfterThem(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
 		ann := b.subscribe("ann")
 		first := b.one("read ann")
-		bob, eve := b.subscribe("bob"), b.subscribe("eve")
+		bob := b.subscribe("bob")
+		eve := b.subscribe("eve")
 		first.answer(value("1", 1))
 		b.has("1", ann)
 		b.has("", bob, eve)
@@ -189,7 +190,9 @@ func TestPollDoesNotReplaceAFailedRead(t *testing.T) {
 func TestValueOfOneCallerReachesNoOther(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
 		ann, longPoll := b.started("ann/x")
-		tab, namesake, bob := b.subscribe("ann/x"), b.subscribe("ann/y"), b.subscribe("bob")
+		tab := b.subscribe("ann/x")
+		namesake := b.subscribe("ann/y")
+		bob := b.subscribe("bob")
 		b.one("read ann/x").answer(value("1", 1))
 		b.one("read ann/x").answer(value("1", 1))
 		b.has("1", tab, namesake, bob)
@@ -324,7 +327,8 @@ func TestLimitAndCleanup(t *testing.T) {
 func TestEndUserCannotSubscribeToLargeRequests(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
 		c := callOf("ann")
-		c.Payload, c.Claims = make([]byte, userRequestBytesMax+1), &messages.CallerClaims{EndUser: true}
+		c.Payload = make([]byte, userRequestBytesMax+1)
+		c.Claims = &messages.CallerClaims{EndUser: true}
 		if _, err := b.Subscribe(c); err == nil || err.Code != actors.CodeInvalid {
 			t.Errorf("a stream: %v", err)
 		}
@@ -372,7 +376,8 @@ func TestReadOnlyConfirmsAKnownValue(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
 		ann, _ := b.started("ann")
 		bob := b.subscribe("bob")
-		read, known := b.one("read ann"), value("1", 1).GetDigest()
+		read := b.one("read ann")
+		known := value("1", 1).GetDigest()
 		if !bytes.Equal(read.GetFollow().GetDigest(), known) {
 			t.Fatalf("the read is %v", read.Call)
 		}

@@ -15,7 +15,8 @@ import (
 // must not block. After cancel, done may never be called.
 func (h *Hub) LongPoll(call *messages.Call, done func(*messages.Reply)) (cancel func()) {
 	p := &longPoll{id: call.GetId(), digest: protocol.LiveContent(call.GetFollow().GetDigest()), done: done}
-	wait, minIndex := protocol.LiveWait(call), call.GetMinIndex()
+	wait := protocol.LiveWait(call)
+	minIndex := call.GetMinIndex()
 	p.subscriber.retriesItself = true
 	if wait > 0 && len(p.digest) > 0 {
 		p.subscriber.seen = p.digest
@@ -43,7 +44,7 @@ func (vr *variant) continues(digest []byte, index uint64) bool {
 	if vr.value == nil || vr.stale || vr.cursor.Ignored || index == 0 {
 		return false
 	}
-	return vr.value.Index > index || vr.value.Index == index && bytes.Equal(vr.value.Digest, digest)
+	return vr.value.Index > index || (vr.value.Index == index && bytes.Equal(vr.value.Digest, digest))
 }
 
 // longPoll is a subscriber that ends with its first value.

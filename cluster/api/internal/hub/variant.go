@@ -100,10 +100,12 @@ func (vr *variant) update(r *messages.Reply) (changed bool) {
 			vr.value.Reply = r
 		} else if r.GetTerm() != same.Reply.GetTerm() { // clients learn the master from a reply
 			same.Reply = proto.CloneOf(same.Reply)
-			same.Reply.Term, same.Reply.MasterNode = r.GetTerm(), r.GetMasterNode()
+			same.Reply.Term = r.GetTerm()
+			same.Reply.MasterNode = r.GetMasterNode()
 		}
 	}
-	vr.value.Digest, vr.value.Index = protocol.LiveContent(vr.cursor.Digest), vr.cursor.Index
+	vr.value.Digest = protocol.LiveContent(vr.cursor.Digest)
+	vr.value.Index = vr.cursor.Index
 	return changed
 }
 

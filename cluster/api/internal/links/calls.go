@@ -79,7 +79,8 @@ func (l *link) endMalformed(err error) {
 
 // submit checks and submits one call.
 func (l *link) submit(c *messages.Call) {
-	id, size := c.GetId(), dispatch.PayloadBytes(c)
+	id := c.GetId()
+	size := dispatch.PayloadBytes(c)
 	caller := l.caller.Load()
 	m, problem := l.check(c, caller)
 	if problem == nil && !isLive(c) {
@@ -123,7 +124,8 @@ func (l *link) auditRejection(caller *access.Identity, c *messages.Call, cause s
 	e := access.Entry{Identity: caller.Name, Address: l.address, Result: access.ResultRejected, Cause: cause}
 	e.Action = "link question"
 	if c.GetQuestion() == nil {
-		e.Action, e.Target = access.RouteLinkCall, c.GetKind()+"."+dispatch.MethodOf(c)
+		e.Action = access.RouteLinkCall
+		e.Target = c.GetKind() + "." + dispatch.MethodOf(c)
 	} else if c.GetQuestion().GetTogether() != nil {
 		e.Action, e.Target = access.RouteLinkCall, actors.TogetherMethod
 	}
@@ -160,7 +162,8 @@ func (l *link) reserve(size int) *messages.Reply {
 func (l *link) awaitDrained() bool {
 	for {
 		l.mu.Lock()
-		full, ended := l.backlogged(), l.closed || l.ending
+		full := l.backlogged()
+		ended := l.closed || l.ending
 		l.mu.Unlock()
 		if ended {
 			return false
@@ -174,7 +177,7 @@ func (l *link) awaitDrained() bool {
 
 // backlogged reports whether the link should get no further replies for now. The caller holds the lock.
 func (l *link) backlogged() bool {
-	return l.readyBytes > l.cfg.Limits.Unread/8 || l.readyBytes > unreadStep && l.cfg.Responses.Full()
+	return l.readyBytes > l.cfg.Limits.Unread/8 || (l.readyBytes > unreadStep && l.cfg.Responses.Full())
 }
 
 const (

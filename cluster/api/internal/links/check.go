@@ -176,7 +176,7 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 	} else if !ok {
 		return httpio.InvalidReply("the question is empty or unknown to this version; upgrade this node")
 	}
-	if kind != "" && kinds.Get(kind) == nil || kind == "" && c.GetQuestion().GetOutcome() == nil {
+	if (kind != "" && kinds.Get(kind) == nil) || (kind == "" && c.GetQuestion().GetOutcome() == nil) {
 		return httpio.NotFoundReply(kinds.Unknown(kind))
 	}
 	if key != "" {
@@ -205,7 +205,8 @@ func checkTrace(c *messages.TraceContext) *messages.TraceContext {
 	if len(c.GetTraceId()) != 16 || len(c.GetSpanId()) != 8 {
 		return nil
 	}
-	c.Hops, c.State = 0, truncateState(c.GetState())
+	c.Hops = 0
+	c.State = truncateState(c.GetState())
 	return c
 }
 

@@ -109,7 +109,7 @@ func (l *link) isEnding() bool {
 func (l *link) end(immediate bool, last *messages.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ending && !immediate || l.closed {
+	if (l.ending && !immediate) || l.closed {
 		return
 	}
 	l.ending, l.immediate = true, immediate

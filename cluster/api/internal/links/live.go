@@ -47,7 +47,7 @@ func (l *link) answerLive(p *liveRequest, caller *access.Identity, r *messages.R
 	l.mu.Lock()
 	_, open := l.live[p]
 	delete(l.live, p)
-	full := l.backlogged() || len(r.GetPayload()) > unreadStep && l.cfg.Responses.Full()
+	full := l.backlogged() || (len(r.GetPayload()) > unreadStep && l.cfg.Responses.Full())
 	l.mu.Unlock()
 	if !open {
 		return

@@ -25,7 +25,8 @@ type longPoll struct {
 // submitQuestion submits a checked question to a partition. A long poll must not delay the
 // end of the link, so [link.end] answers it.
 func (l *link) submitQuestion(c *messages.Call, caller *access.Identity) {
-	p, watch := &longPoll{id: c.GetId()}, c.GetQuestion().GetWatch()
+	p := &longPoll{id: c.GetId()}
+	watch := c.GetQuestion().GetWatch()
 	if watch == nil {
 		l.cfg.Questions.SubmitPaced(c, p.answered.Load, func(r *messages.Reply) { l.answer(withID(r, p.id), 0) })
 		return

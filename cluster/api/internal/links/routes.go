@@ -25,7 +25,8 @@ func (r *routes) current(newest *messages.Route) *messages.Route {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if newest != r.sent && time.Since(r.sentAt) >= pause {
-		r.sent, r.sentAt = newest, time.Now()
+		r.sent = newest
+		r.sentAt = time.Now()
 	}
 	return r.sent
 }

@@ -25,7 +25,9 @@ func TestStreamsTakeTurnsAtEncodingButNotAtWriting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ws := New(t.Context(), Config{})
 		slots := cap(ws.encoders)
-		encoding, encoded, resume := make(chan struct{}, 3*slots), make(chan struct{}), make(chan struct{})
+		encoding := make(chan struct{}, 3*slots)
+		encoded := make(chan struct{})
+		resume := make(chan struct{})
 		defer close(resume)
 		for range 3 * slots {
 			stream := &SSE{begun: true, out: ws.newWriter(stalledClient{httptest.NewRecorder(), resume})}

@@ -77,7 +77,8 @@ func (rs *Runs) fork(ctx context.Context, q *request, header http.Header) (*runp
 		return nil, err
 	}
 	c := rs.Callers.Of(ctx)
-	q.needs, q.call.Trace = cmp.Or(c.Needs, access.Call), rs.Dispatcher.TraceOf(header)
+	q.needs = cmp.Or(c.Needs, access.Call)
+	q.call.Trace = rs.Dispatcher.TraceOf(header)
 	info, err := rundebug.Fork(ctx, forkClient{rs, q}, actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}, message)
 	if err == nil && q.needs == access.Operate && !c.Has(access.ReadState) {
 		origin := info.GetForkedFrom() // it has only names from the request, and counts

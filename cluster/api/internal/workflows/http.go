@@ -74,7 +74,7 @@ func (h *HTTP) Match(r *http.Request, rest string) httpio.Match {
 	if u != nil {
 		return httpio.MatchRejected(httpio.NotFound(u))
 	}
-	if len(parts) == 1 || len(parts) == 2 && parts[1] == "" {
+	if len(parts) == 1 || (len(parts) == 2 && parts[1] == "") {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			p := httpio.NotAllowed(r.Method, r.URL.Path, http.MethodGet)
 			p.Message += ", or start a run with POST " + httpio.WorkflowsPath + wf.kind + "/{id}"
@@ -124,7 +124,8 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		u.Message = "a / within an ID is written %2F, and " + u.Message
 		return op, httpio.NotFound(u)
 	}
-	if r.Method != op.httpMethod && (r.Method != http.MethodHead || op.route != httpio.RouteGetRun && op.route != httpio.RouteGetTimeline) {
+	if r.Method != op.httpMethod &&
+		(r.Method != http.MethodHead || (op.route != httpio.RouteGetRun && op.route != httpio.RouteGetTimeline)) {
 		return op, httpio.NotAllowed(r.Method, r.URL.Path, allow)
 	}
 	return op, nil

@@ -162,7 +162,8 @@ var endVerbs = map[string]string{"canceled": "was canceled", "timed_out": "timed
 
 func failureText(kind string, info *runpb.Info) string {
 	verb := cmp.Or(endVerbs[info.GetStatus()], info.GetStatus())
-	text, failure := fmt.Sprintf("the run %s/%s %s", kind, info.GetId(), verb), info.GetFailure()
+	text := fmt.Sprintf("the run %s/%s %s", kind, info.GetId(), verb)
+	failure := info.GetFailure()
 	// A wrapped error names its step itself.
 	step := errtext.Step.Between("", " "+strconv.Quote(failure.GetStep()))
 	if failure.GetStep() != "" && !step.In(failure.GetMessage()) {

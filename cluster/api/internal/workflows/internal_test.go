@@ -37,7 +37,8 @@ func partitions(t *testing.T, ready bool, questions *int, runs ...uint64) *Lists
 		Partitions: func() uint32 { return uint32(len(runs)) },
 		Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
 			*questions++
-			ask, budget := c.GetQuestion().GetFind(), uint64(1000)
+			ask := c.GetQuestion().GetFind()
+			budget := uint64(1000)
 			if len(ask.GetAfter()) == 0 {
 				position = 0
 			} else if ask.GetOthers() > 0 {
@@ -46,9 +47,11 @@ func partitions(t *testing.T, ready bool, questions *int, runs ...uint64) *Lists
 			var parts []*messages.FoundActors
 			for _, n := range runs[c.GetPartition()-1:][:ask.GetOthers()+1] {
 				part := &messages.FoundActors{Count: min(n-position, budget)}
-				parts, budget = append(parts, part), budget-part.GetCount()
+				parts = append(parts, part)
+				budget -= part.GetCount()
 				if position+part.GetCount() < n {
-					part.Next, position = []byte("more"), position+part.GetCount()
+					part.Next = []byte("more")
+					position += part.GetCount()
 					break
 				}
 			}

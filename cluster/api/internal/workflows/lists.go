@@ -69,7 +69,8 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 			page.Next = entries[limit-1].Cursor()
 			break
 		}
-		entries, page.Runs = append(entries, e), append(page.Runs, e.Info())
+		entries = append(entries, e)
+		page.Runs = append(page.Runs, e.Info())
 	}
 	if !readsStates {
 		return page, nil
@@ -133,7 +134,8 @@ func (ls *Lists) count(ctx context.Context, kind, status string, timeout time.Du
 			return 0, fmt.Errorf("the index of %s is not ready; see 'ringmaster indexes'", kind)
 		}
 		for _, part := range slices.Insert(found.GetOthers(), 0, found) {
-			count, after = count+part.GetCount(), part.GetNext()
+			count += part.GetCount()
+			after = part.GetNext()
 			if len(after) > 0 {
 				break
 			}

@@ -111,7 +111,8 @@ func redactAsInList(info *runpb.Info) {
 
 // await returns the status of a run at its end, or at the end of the wait. The run was open at a log index.
 func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.Reply, *actors.Error) {
-	wait, began := min(q.wait, rs.WaitMax), time.Now()
+	wait := min(q.wait, rs.WaitMax)
+	began := time.Now()
 	if left, ok := calls.TimeLeft(ctx); ok {
 		wait = min(wait, left)
 	}
@@ -126,7 +127,8 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 	if ctx.Err() != nil {
 		return nil, nil
 	}
-	read, timeout := q.statusCall(nil), lastReadTimeout
+	read := q.statusCall(nil)
+	timeout := lastReadTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
@@ -181,7 +183,7 @@ func (rs *Runs) subscribe(ctx context.Context, q *request, wait time.Duration) (
 
 // isFinal reports whether a reply to endedOnly has the run's end, or says that the run is gone.
 func isFinal(r *messages.Reply) bool {
-	return r.GetCode() == messages.Code_CODE_REJECTED || r.GetCode() == messages.Code_CODE_OK && hasEnded(r)
+	return r.GetCode() == messages.Code_CODE_REJECTED || (r.GetCode() == messages.Code_CODE_OK && hasEnded(r))
 }
 
 // endedField is the number of Info.ended.

@@ -44,7 +44,8 @@ func (c *Crew) start(f func(*client)) {
 func (c *Crew) change(running, idle int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.running, c.idle, c.changed = c.running+running, c.idle+idle, time.Now()
+	c.running, c.idle = c.running+running, c.idle+idle
+	c.changed = time.Now()
 }
 
 // Done reports whether all clients have returned.
@@ -60,7 +61,7 @@ func (c *Crew) Idle() bool {
 	_, waking := c.d.cfg.Clock.split()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.running == 0 || c.running == c.idle && !waking && time.Since(c.changed) > shortSleep
+	return c.running == 0 || (c.running == c.idle && !waking && time.Since(c.changed) > shortSleep)
 }
 
 // Dismiss ends the goroutine of each client in its current or next wait.

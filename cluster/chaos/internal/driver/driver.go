@@ -196,7 +196,8 @@ func (d *Driver) Check(settled bool, pending string) *Crew {
 	crew := d.newCrew()
 	crew.start(func(c *client) {
 		for _, inv := range d.run.Invariants {
-			err, deadline := d.check(c, inv), time.Now().Add(d.cfg.Patience)
+			err := d.check(c, inv)
+			deadline := time.Now().Add(d.cfg.Patience)
 			for err != nil && (scenario.Transient(err) || !settled) && time.Now().Before(deadline) {
 				c.pause(retryPause)
 				err = d.check(c, inv)

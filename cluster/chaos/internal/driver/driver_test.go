@@ -84,7 +84,8 @@ func TestOutcomes(t *testing.T) {
 		}
 	}
 	down := func(c scenario.Client) error { return call(c, "down") }
-	unavailable, wrong := &actors.Error{Code: actors.CodeUnavailable}, errors.New("o1 is wrong")
+	unavailable := &actors.Error{Code: actors.CodeUnavailable}
+	wrong := errors.New("o1 is wrong")
 	for name, test := range map[string]struct {
 		run       scenario.Run
 		unsettled bool
@@ -139,7 +140,8 @@ func TestStepsOverlapOnlyInWaits(t *testing.T) {
 
 func TestSleepEndsAfterTheNodesHaveFollowedAJump(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := &Clock{}, time.Now()
+		c := &Clock{}
+		began := time.Now()
 		time.AfterFunc(time.Second, func() { c.Advance(time.Hour, 2*time.Second) })
 		_ = c.Sleep(t.Context(), time.Hour)
 		if time.Since(began) != 3*time.Second {

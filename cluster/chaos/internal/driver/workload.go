@@ -47,7 +47,8 @@ func (w *worker) record(err error, called []actors.ActorID, recovered bool) {
 	d := w.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	w.transient, w.since = err, time.Now()
+	w.transient = err
+	w.since = time.Now()
 	if err == nil {
 		d.counts.Steps[d.cfg.Scenario.Name+"/"+w.load.Name]++
 		w.late = 0

@@ -72,7 +72,8 @@ func (cs *calls) end(answer *record.Answer) {
 		return
 	}
 	delete(cs.open, answer.ID)
-	op, now := c.op, cs.stream.World.Now()
+	op := c.op
+	now := cs.stream.World.Now()
 	op.Return, op.ReturnTime, op.Reply, op.Rejection, op.Index = now, now, answer.Reply, answer.Rejection, answer.Index
 	switch {
 	case answer.Acked:

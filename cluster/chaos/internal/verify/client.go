@@ -30,7 +30,8 @@ func (c *client) begin(call *record.Call) *record.Answer {
 	if c.checker.behind.Load() {
 		_ = c.checker.CatchUp() // the end of the run reports the error
 	}
-	call.ID, call.Client = c.checker.lastID.Add(1), c.index
+	call.ID = c.checker.lastID.Add(1)
+	call.Client = c.index
 	c.checker.writer.Write(call)
 	return &record.Answer{ID: call.ID}
 }
@@ -39,7 +40,8 @@ func (c *client) begin(call *record.Call) *record.Answer {
 func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
 	call := &record.Call{Actor: inv.Actor, Method: inv.Method, Payload: inv.Payload, Live: inv.Live != nil}
 	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok { // see client.Client.Invoke
-		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
+		call.Caller = as.GetCaller()
+		call.Claims = as.GetClaims()
 	}
 	if inv.Together != nil {
 		return c.readTogether(ctx, inv, call)
@@ -49,11 +51,15 @@ func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	} else if inv.Query {
 		call.MaxLag = inv.MaxLag
 	}
-	inv.Receipt, inv.Info = cmp.Or(inv.Receipt, &actors.Receipt{}), cmp.Or(inv.Info, &actors.ReadInfo{})
+	inv.Receipt = cmp.Or(inv.Receipt, &actors.Receipt{})
+	inv.Info = cmp.Or(inv.Info, &actors.ReadInfo{})
 	answer := c.begin(call)
 	reply, err := c.Directory.Invoke(ctx, inv)
-	answer.Reply, answer.Rejection, answer.Index = reply, actors.RejectionOf(err), inv.Receipt.Index
-	answer.Acked, answer.Refused = err == nil || answer.Rejection.GetCode() != "", Refused(err)
+	answer.Reply = reply
+	answer.Rejection = actors.RejectionOf(err)
+	answer.Index = inv.Receipt.Index
+	answer.Acked = err == nil || answer.Rejection.GetCode() != ""
+	answer.Refused = Refused(err)
 	switch {
 	case call.Live:
 		answer.Index = inv.Live.Index
@@ -88,7 +94,8 @@ func (c *client) ReadActor(ctx context.Context, id actors.ActorID) (*messages.Ac
 	}
 	answer := c.begin(&record.Call{Actor: id})
 	state, err := c.Directory.ReadActor(ctx, id)
-	answer.Reply, answer.Acked = state.GetState(), err == nil || actors.CodeOf(err) == actors.CodeNotFound
+	answer.Reply = state.GetState()
+	answer.Acked = err == nil || actors.CodeOf(err) == actors.CodeNotFound
 	c.checker.writer.Write(answer)
 	return state, err
 }

@@ -152,7 +152,7 @@ func run(
 		_ = sched.Sleep(ctx, checkPause)
 	}
 	failure := <-done
-	if err := c.CatchUp(); err != nil || failure != nil && len(violations) == 0 {
+	if err := c.CatchUp(); err != nil || (failure != nil && len(violations) == 0) {
 		t.Fatalf("the script ends with %v, the checks with %v", failure, err)
 	}
 	return file, violations

@@ -68,7 +68,8 @@ func Open(cfg Config) (*Checker, error) {
 	}
 	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
 	c.behaviors = c.stream.BehaviorsOf(committed.NewRelease)
-	c.runs, c.calls = workflows.NewChecker(c.stream.Log, false), newCalls(c.stream)
+	c.runs = workflows.NewChecker(c.stream.Log, false)
+	c.calls = newCalls(c.stream)
 	var err error
 	c.writer, err = record.NewWriter(cfg.File, c.fail)
 	if err != nil {
@@ -83,7 +84,10 @@ func Open(cfg Config) (*Checker, error) {
 }
 
 // Close closes the record.
-func (c *Checker) Close() { _, _ = c.writer.Close(), c.reader.Close() } // nothing is buffered
+func (c *Checker) Close() {
+	_ = c.writer.Close()
+	_ = c.reader.Close()
+} // nothing is buffered
 
 func (c *Checker) fail(err error) { c.failure.CompareAndSwap(nil, &err) }
 

@@ -122,7 +122,8 @@ var forgeries = map[string]func(all events){
 	"a refused command has no effect":      func(all events) { _, a := all.call("Buy", false); a.Acked, a.Refused = false, true },
 	"had no such turn at that time": func(all events) { // the answer comes before the turn
 		c, a := all.call("Buy", false)
-		i, j := slices.Index(all, record.Event(c)), slices.Index(all, record.Event(a))
+		i := slices.Index(all, record.Event(c))
+		j := slices.Index(all, record.Event(a))
 		copy(all[i+2:j+1], all[i+1:j])
 		all[i+1] = a
 	},
@@ -210,7 +211,9 @@ func TestStaleReadMustReportItsAge(t *testing.T) {
 	for lag, wrong := range map[time.Duration]bool{time.Minute: false, time.Millisecond: true} {
 		all := read(t, file)
 		c, a := all.staleRead()
-		c.Client, a.Reply, a.Lag = c.Client+1, encoded("tea;"), lag
+		c.Client++
+		a.Reply = encoded("tea;")
+		a.Lag = lag
 		_, violations := all.check(t, 10*time.Millisecond)
 		if wrong {
 			expect(t, violations, "a stale read returns a recent state")

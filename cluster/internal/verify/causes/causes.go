@@ -73,12 +73,14 @@ func find(log *committed.Log, turns []*committed.Turn, suspects []actors.ActorID
 	}
 	for _, id := range suspects {
 		if !t.isSuspect[id] {
-			t.suspects, t.isSuspect[id] = append(t.suspects, id), true
+			t.suspects = append(t.suspects, id)
+			t.isSuspect[id] = true
 		}
 	}
 	for _, turn := range turns {
 		if turn.At <= until && !turn.Message.GetFenced() {
-			t.turns, t.byActor[turn.Actor] = append(t.turns, turn), append(t.byActor[turn.Actor], turn)
+			t.turns = append(t.turns, turn)
+			t.byActor[turn.Actor] = append(t.byActor[turn.Actor], turn)
 			t.effects[turn.Origin] = append(t.effects[turn.Origin], turn)
 		}
 	}
@@ -138,7 +140,8 @@ func (t *Trail) rankSuspects() (leads []*committed.Turn) {
 	for _, id := range t.suspects {
 		seen := map[string]bool{}
 		for _, turn := range slices.Backward(t.byActor[id]) {
-			rank, changes := Minor, hasEffects(turn)
+			rank := Minor
+			changes := hasEffects(turn)
 			switch {
 			case turn.At == t.until:
 				rank = Essential

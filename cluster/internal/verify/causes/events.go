@@ -22,7 +22,8 @@ const failuresRanked = 3
 
 // Events describes the most relevant turns of the trail, and the attempts of their tasks.
 func (t *Trail) Events() (events []*Event) {
-	shown, recorded := t.mostRelevant(), len(t.log.Attempts()) > 0
+	shown := t.mostRelevant()
+	recorded := len(t.log.Attempts()) > 0
 	states, eventOf := map[actors.ActorID]*consistency.ActorState{}, map[*committed.Turn]*Event{}
 	for turn := range shown {
 		states[turn.Actor] = cmp.Or(t.initial[turn.Actor], &consistency.ActorState{}).Clone()
@@ -37,12 +38,13 @@ func (t *Trail) Events() (events []*Event) {
 		state.Apply(turn.Message)
 		// The attempts tell more than the turns that count them.
 		u := turn.Message.GetCause().GetUpdate()
-		if !shown[turn] || u != nil && recorded && (u.GetNode() != "" || outcomes.explains(turn)) {
+		if !shown[turn] || (u != nil && recorded && (u.GetNode() != "" || outcomes.explains(turn))) {
 			continue
 		}
 		e := &Event{At: time.Duration(turn.At), Actor: turn.Actor.String(), Rank: t.ranks[turn]}
 		e.Text, e.Details = t.describe(turn, before, state)
-		events, eventOf[turn] = append(events, e), e
+		events = append(events, e)
+		eventOf[turn] = e
 	}
 	for turn, e := range eventOf { // the sender of an atomic send commits after its receiver
 		e.Origin = eventOf[turn.Origin]
@@ -50,7 +52,7 @@ func (t *Trail) Events() (events []*Event) {
 	var attempts []*Event
 	for _, a := range t.log.Attempts() {
 		by, taker := eventOf[a.By], eventOf[outcomes.taken[a]]
-		if by == nil && taker == nil || a.Began > t.until {
+		if (by == nil && taker == nil) || a.Began > t.until {
 			continue
 		}
 		e := t.attempt(a, outcomes.taken[a] != nil)
@@ -85,7 +87,8 @@ func (t *Trail) isRun(turn *committed.Turn) bool {
 func (t *Trail) describe(turn *committed.Turn, before, after *consistency.ActorState) (text string, details []string) {
 	what := t.log.Call(turn)
 	if t.isRun(turn) {
-		what, details = cmp.Or(workflows.Headline(turn, before), what), workflows.Describe(before, after, turn.Message)
+		what = cmp.Or(workflows.Headline(turn, before), what)
+		details = workflows.Describe(before, after, turn.Message)
 	} else {
 		details = t.log.Effects(turn, before, after)
 	}

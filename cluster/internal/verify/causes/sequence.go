@@ -98,7 +98,8 @@ func Draw(w io.Writer, violation string, summary []string, events []*Event) erro
 			r.Lines = append(r.Lines, label{left, y, text})
 			width, y = max(width, left+len(text)*charWidth), y+lineHeight
 		}
-		rows, rowOf[e], y = append(rows, r), r, y+lineHeight/3
+		rows = append(rows, r)
+		rowOf[e], y = r, y+lineHeight/3
 	}
 	for i, r := range rows {
 		if from, shown := rowOf[r.Origin]; shown {

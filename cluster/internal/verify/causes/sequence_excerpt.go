@@ -38,7 +38,8 @@ func byRelevance(events []*Event) []*Event {
 		rank  Rank
 		actor string
 	}
-	sorted, age, counts := InOrder(slices.Clone(events)), map[*Event]int{}, map[group]int{}
+	sorted := InOrder(slices.Clone(events))
+	age, counts := map[*Event]int{}, map[group]int{}
 	slices.Reverse(sorted)
 	for _, e := range sorted {
 		age[e] = counts[group{e.Rank, e.Actor}]
@@ -69,7 +70,8 @@ func Excerpt(events []*Event, most int) []string {
 	for _, e := range byRelevance(events) {
 		// Once an event does not fit, lower ranks would only distract.
 		if n := len(e.lines()); n <= room && e.Rank >= full {
-			kept, room = append(kept, e), room-n
+			kept = append(kept, e)
+			room -= n
 		} else {
 			full = max(full, e.Rank)
 		}

@@ -31,7 +31,8 @@ func TestExcerpt(t *testing.T) {
 }
 
 func TestWrap(t *testing.T) {
-	if got, want := Wrap("a\x1b[2J\n\tb\xff"), "a [2J\n    b\ufffd"; got != want {
+	want := "a [2J\n    b\ufffd"
+	if got := Wrap("a\x1b[2J\n\tb\xff"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for _, word := range []string{"€", "word "} {

@@ -45,7 +45,8 @@ func pieces(line string) (list []string) {
 				cut--
 			}
 		}
-		list, line = append(list, line[:cut]), strings.TrimLeft(line[cut:], " ")
+		list = append(list, line[:cut])
+		line = strings.TrimLeft(line[cut:], " ")
 	}
 	list = append(list, line)
 	if left := len(list) - piecesMax; left > 1 {

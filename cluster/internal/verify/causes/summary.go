@@ -72,7 +72,8 @@ func (t *Trail) changers(id actors.ActorID) (names []string) {
 			if i, known := steps[s.GetId()]; known {
 				names[i] = name
 			} else {
-				names, steps[s.GetId()] = append(names, name), len(names)
+				steps[s.GetId()] = len(names)
+				names = append(names, name)
 			}
 		}
 	}

@@ -14,7 +14,8 @@ import (
 // give the replies, and none lacked its part of a committed transaction. call has the client, its caller, and the
 // positions and times of the call and its return.
 func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, answer *messages.TogetherReplies) bool {
-	queries, replies := read.GetQueries(), answer.GetReplies()
+	queries := read.GetQueries()
+	replies := answer.GetReplies()
 	if len(queries) != len(replies) {
 		return a.violate(readIsOfOneMoment, call.Actor, call.ReturnTime, "%d queries got %d replies", len(queries), len(replies))
 	}
@@ -23,9 +24,12 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 	moments := []int64{call.Call}
 	for i, q := range queries {
 		op := *call
-		op.Actor, op.Method = actors.ActorID{Kind: q.GetKind(), Key: q.GetKey()}, a.log.method(q.GetKind(), q.GetMethod())
-		op.Payload, op.Outcome = q.GetPayload(), consistency.Acked
-		op.Reply, op.Rejection = replies[i].GetPayload(), replies[i].GetRejection()
+		op.Actor = actors.ActorID{Kind: q.GetKind(), Key: q.GetKey()}
+		op.Method = a.log.method(q.GetKind(), q.GetMethod())
+		op.Payload = q.GetPayload()
+		op.Outcome = consistency.Acked
+		op.Reply = replies[i].GetPayload()
+		op.Rejection = replies[i].GetRejection()
 		if op.Method == nil || !a.log.IsChecked(op.Actor.Kind) {
 			continue
 		}
@@ -33,7 +37,8 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 		for _, t := range path[from:to] {
 			moments = append(moments, t.before)
 		}
-		ops, holdsAt = append(ops, &op), append(holdsAt, a.explainedAt(&op, path))
+		ops = append(ops, &op)
+		holdsAt = append(holdsAt, a.explainedAt(&op, path))
 	}
 	for _, moment := range slices.Backward(moments) {
 		if !slices.ContainsFunc(holdsAt, func(holds func(int64) bool) bool { return !holds(moment) }) {

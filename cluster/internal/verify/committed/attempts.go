@@ -26,7 +26,8 @@ func (l *Log) Attempted(task actors.TaskInfo, request []byte) (end func(result [
 	}
 	l.attempts = append(l.attempts, a)
 	return func(result []byte, err error) {
-		a.Ended, a.Result, a.Err = l.World.Now(), result, err
+		a.Ended = l.World.Now()
+		a.Result, a.Err = result, err
 		if err == nil {
 			l.Returned(task, result)
 		}

@@ -21,7 +21,8 @@ const changesShown = 8
 
 // Call describes the request and the reply of a turn.
 func (l *Log) Call(r *Turn) string {
-	t, m := r.handled(), l.methodOf(r)
+	t := r.handled()
+	m := l.methodOf(r)
 	if m == nil || t.GetFenced() {
 		return "a turn of " + r.Actor.String() + " without a handler"
 	}
@@ -35,7 +36,9 @@ func (l *Log) Call(r *Turn) string {
 
 // Effects returns a line for each field and bucket entry that a turn changed, and for each of its other effects.
 func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects []string) {
-	t, kind, b := r.handled(), r.Actor.Kind, l.BehaviorOf(r)
+	t := r.handled()
+	kind := r.Actor.Kind
+	b := l.BehaviorOf(r)
 	if t.GetState().GetDeleted() {
 		effects = append(effects, "deletes the actor")
 	} else if b != nil {
@@ -120,7 +123,8 @@ func (l *Log) requestText(kind, method string, payload []byte) string {
 
 func bucketChanges(b *actors.Behavior, before *consistency.ActorState, writes []*messages.BucketWrite) (changes schema.Differences) {
 	for _, w := range writes {
-		path, t := entryName(w), bucketType(b, w.GetBucket())
+		path := entryName(w)
+		t := bucketType(b, w.GetBucket())
 		switch old, found, _ := before.Get(w.GetBucket(), w.GetKey()); { // it never fails
 		case found && w.GetDeleted():
 			changes = append(changes, schema.Difference{Path: path, Before: schema.TextOf(t, old)})

@@ -121,7 +121,8 @@ func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
 		if !op.Method.Query || op.Outcome != consistency.Acked || !l.IsChecked(op.Actor.Kind) {
 			continue
 		}
-		b, path, state := l.behavior(op.Actor.Kind), paths[op.Actor], &consistency.ActorState{}
+		b := l.behavior(op.Actor.Kind)
+		path, state := paths[op.Actor], &consistency.ActorState{}
 		if i, _ := slices.BinarySearchFunc(path, op.ReturnTime, func(s TurnState, at int64) int { return cmp.Compare(s.At, at) }); i > 0 {
 			state = path[i-1].State
 		}

@@ -71,7 +71,9 @@ func (l *Log) effectsOf(r *Turn, t *messages.Turn, before []byte) (list []effect
 	for _, c := range t.GetTimers() {
 		e := effect{path: fmt.Sprintf("timers[%q]", c.GetName()), target: "a cancellation"}
 		if timer := c.GetTimer(); timer != nil {
-			e.target, e.typ, e.message = timer.GetMethod(), request(b.Kind(), timer.GetMethod()), timer.GetPayload()
+			e.target = timer.GetMethod()
+			e.typ = request(b.Kind(), timer.GetMethod())
+			e.message = timer.GetPayload()
 		}
 		list = append(list, e)
 	}

@@ -49,7 +49,8 @@ func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 		l.Coverage.Method(m.String()).Answer(x.Effects.Rejection)
 	}
 	e := &execution{l.World.Now(), b, x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
-	e.input.Payload, e.input.Span = bytes.Clone(e.input.Payload), nil
+	e.input.Payload = bytes.Clone(e.input.Payload)
+	e.input.Span = nil
 	key := executionKey{x.Actor, x.Input.Method.Name}
 	l.executions[key] = append(l.executions[key], e)
 }
@@ -64,7 +65,8 @@ func (l *Log) executed(actor actors.ActorID, method string, from, to int64) []*e
 // executionsOf iterates over the executions that may have produced a turn, newest first.
 func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 	t := r.handled()
-	d, fired := t.GetCause().GetDelivery(), t.GetCause().GetFired()
+	d := t.GetCause().GetDelivery()
+	fired := t.GetCause().GetFired()
 	from := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
 	if a := t.GetCause().GetAtomic(); a != nil {
 		from = actors.ActorID{Kind: a.GetFromKind(), Key: a.GetFromKey()}

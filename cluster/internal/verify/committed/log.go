@@ -301,7 +301,8 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 		l.World.Violate("the log's time never goes back",
 			"entry %d of partition %d is from %d, one before it from %d", e.Index, e.Partition, m.GetTime(), b.time)
 	}
-	b.time, e.time = m.GetTime(), m.GetTime()
+	b.time = m.GetTime()
+	e.time = m.GetTime()
 	l.World.Stamped(e.time)
 	for i, t := range m.GetTurns() {
 		r := &Turn{

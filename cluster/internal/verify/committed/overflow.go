@@ -15,7 +15,8 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 	for _, id := range sortedActors(paths) {
 		var state record.CheckedMessage
 		for _, r := range paths[id] {
-			b, m := l.BehaviorOf(r.Turn), l.methodOf(r.Turn)
+			b := l.BehaviorOf(r.Turn)
+			m := l.methodOf(r.Turn)
 			before := record.CheckedMessage{Type: b.State(), Encoded: state.Encoded}
 			state = record.CheckedMessage{Type: b.State(), Encoded: r.State.State}
 			if m == nil || r.Message.GetRejection() != nil {

@@ -113,7 +113,8 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 	if l.IsSearchable(b.Kind()) {
 		// A search for an order runs handlers with other times and random numbers, and without tasks and failures.
 		other := ran.input
-		other.Now, other.Seed, other.Task, other.Failure = time.Unix(0, r.At), 0, nil, nil
+		other.Now = time.Unix(0, r.At)
+		other.Seed, other.Task, other.Failure = 0, nil, nil
 		if !bytes.Equal(first.effects, r.again(b, before, other).effects) || r.readsDue(b, before, first.effects) {
 			l.markNondeterministic(b.Kind())
 		}

@@ -104,7 +104,8 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 		switch v := p.Value.(type) {
 		case *messages.ActorRow:
 			r.Message.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: v.GetState()}}
-			r.Message.Version, r.Message.BehaviorVersion = v.GetVersion(), v.GetBehaviorVersion()
+			r.Message.Version = v.GetVersion()
+			r.Message.BehaviorVersion = v.GetBehaviorVersion()
 			l.versions[r.Actor] = v.GetVersion()
 			if b := l.behavior(p.Kind); b != nil && max(v.GetBehaviorVersion(), 1) < b.Version() {
 				l.markNondeterministic(p.Kind) // a search runs no upgrade functions

@@ -31,7 +31,7 @@ func stepOf(t *messages.Timer) func(due int64) int64 {
 // checkSchedule checks the next run of a timer with a cron expression or a limit for missed runs.
 func (l *Log) checkSchedule(b *actors.Behavior, before *consistency.ActorState, r *Turn) {
 	old := r.timer.GetTimer()
-	if !repeats(old) || old.GetCron() == "" && old.GetMissedMax() == 0 {
+	if !repeats(old) || (old.GetCron() == "" && old.GetMissedMax() == 0) {
 		return
 	}
 	next := timerNamed(r.Message.GetTimers(), r.timer.GetName())
@@ -51,7 +51,8 @@ func wrongRenewal(old, next *messages.Timer, now int64) string {
 		return "the schedule changed"
 	}
 	step := stepOf(old)
-	due, omitted := step(old.GetDue()), 0
+	due := step(old.GetDue())
+	omitted := 0
 	for ; due < next.GetDue(); due = step(due) {
 		if due > now {
 			return "it omits a future run"
@@ -107,7 +108,8 @@ func (r *Turn) againWith(b *actors.Behavior, before *consistency.ActorState, tim
 	if !ok {
 		return nil
 	}
-	state, name := before.Clone(), r.timer.GetName()
+	state := before.Clone()
+	name := r.timer.GetName()
 	state.Apply(&messages.Turn{Timers: []*messages.TimerChange{{Name: name, Timer: timer}}})
 	return r.again(b, state, actors.Input{
 		Method: method, Payload: r.payload, Now: time.Unix(0, now), Seed: 1, Fired: &messages.Fired{Name: name, Due: timer.GetDue()},

@@ -99,7 +99,7 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 	s := st.sends[i]
 	pair := s.pair()
 	if r.Actor != pair[1] || d.GetFromKind() != pair[0].Kind ||
-		d.GetFromKey() != pair[0].Key || r.Method != "" && r.Method != s.send.GetMethod() {
+		d.GetFromKey() != pair[0].Key || (r.Method != "" && r.Method != s.send.GetMethod()) {
 		l.World.Violate("sends arrive at their receiver", "%s takes %s of %s, sent by %s", r.Place(), s.send.GetMethod(), pair[1], pair[0])
 	}
 	if s.taken != nil {
@@ -115,7 +115,9 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 			r.Place(), d.GetSequence(), d.GetSource(), queue[0].send.GetSequence(), pair[0])
 	}
 	st.queues[pair] = slices.DeleteFunc(queue, func(q *sendRecord) bool { return q == s })
-	r.Method, r.payload, r.known, r.request = s.send.GetMethod(), s.send.GetPayload(), true, s.send
+	r.Method = s.send.GetMethod()
+	r.payload = s.send.GetPayload()
+	r.known, r.request = true, s.send
 	if d.GetGiveUp() != "" {
 		r.Method = ""
 		l.World.Reached(ProbeGaveUp)
@@ -168,7 +170,8 @@ func (l *Log) reply(r *Turn, s *sendRecord) {
 	if to == "" || r.Message.GetRejection() != nil {
 		return
 	}
-	from, sends := s.by.Actor, r.Message.GetSends()
+	from := s.by.Actor
+	sends := r.Message.GetSends()
 	if n := len(sends); n == 0 || sends[n-1].GetKind() != from.Kind || sends[n-1].GetKey() != from.Key || sends[n-1].GetMethod() != to ||
 		sends[n-1].GetCorrelationId() != s.send.GetCorrelationId() {
 		l.World.Violate("the reply to a send reaches its sender",
@@ -196,7 +199,8 @@ func (r *Turn) handled() *messages.Turn {
 		return r.Message
 	}
 	t := proto.CloneOf(r.Message)
-	t.Reply, t.Sends = t.GetSends()[n-1].GetPayload(), t.GetSends()[:n-1]
+	t.Reply = t.GetSends()[n-1].GetPayload()
+	t.Sends = t.GetSends()[:n-1]
 	return t
 }
 

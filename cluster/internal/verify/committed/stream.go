@@ -77,7 +77,8 @@ func (s *Stream) Applied(node int, partition, index, term uint64, data []byte, v
 			s.recent[r.Actor] = append(s.recent[r.Actor], t)
 			visit(t, before)
 		}
-		s.kept, s.bytes = append(s.kept, t), s.bytes+t.size()
+		s.kept = append(s.kept, t)
+		s.bytes += t.size()
 	}
 }
 
@@ -100,7 +101,8 @@ func (s *Stream) findPayload(r *Turn) {
 	}
 	for _, x := range s.executions[executionKey{r.Actor, r.Method}] {
 		if op := (consistency.Op{Actor: r.Actor, Method: x.input.Method, Payload: x.input.Payload}); op.Digest() == r.Message.GetDigest() {
-			r.payload, r.known = bytes.Clone(op.Payload), true
+			r.payload = bytes.Clone(op.Payload)
+			r.known = true
 			return
 		}
 	}
@@ -149,7 +151,7 @@ func (s *Stream) Actors() []actors.ActorID { return sortedActors(s.recent) }
 // committed from before another.
 func (s *Stream) ForgetExecutions(queries, others int64) {
 	for key := range s.executions {
-		s.deleteExecutions(key, func(x *execution) bool { return x.at < others || x.at < queries && x.ofClientQuery() })
+		s.deleteExecutions(key, func(x *execution) bool { return x.at < others || (x.at < queries && x.ofClientQuery()) })
 	}
 }
 
@@ -158,7 +160,8 @@ func (s *Stream) ForgetExecutions(queries, others int64) {
 func (s *Stream) Forget(before int64, bytes int, idle func(actors.ActorID)) {
 	for len(s.kept) > 0 && s.bytes > bytes && s.kept[0].At < before {
 		t := s.kept[0]
-		s.kept[0], s.kept, s.bytes = TurnState{}, s.kept[1:], s.bytes-t.size()
+		s.bytes -= t.size()
+		s.kept[0], s.kept = TurnState{}, s.kept[1:]
 		s.forget(t)
 		if len(s.recent[t.Actor]) == 1 && s.recent[t.Actor][0].restored {
 			s.recent[t.Actor] = slices.Clone(s.recent[t.Actor]) // drops the rest of a long list
@@ -213,7 +216,8 @@ func (s *Stream) forget(t TurnState) {
 func (s *Stream) Window(read func(*Log)) {
 	for _, t := range s.kept {
 		if path := s.recent[t.Actor]; len(path) > 0 && !path[0].restored {
-			s.ordered, s.turns[t.Actor] = append(s.ordered, t.Turn), append(s.turns[t.Actor], t.Turn)
+			s.ordered = append(s.ordered, t.Turn)
+			s.turns[t.Actor] = append(s.turns[t.Actor], t.Turn)
 		}
 	}
 	read(s.Log)
@@ -240,7 +244,8 @@ func (s *Stream) Open() (busy []string, later []int64) {
 
 // hasEnded reports whether an actor is a run that has ended.
 func (s *Stream) hasEnded(id actors.ActorID) bool {
-	b, run := s.behavior(id.Kind), &runpb.Run{}
+	b := s.behavior(id.Kind)
+	run := &runpb.Run{}
 	return b != nil && runlist.IsWorkflow(b) && proto.Unmarshal(s.State(id).State, run) == nil && run.GetInfo().GetEnded()
 }
 
@@ -261,14 +266,16 @@ func (s *Stream) Overdue(before int64) (actor actors.ActorID, text string, excus
 		for name, set := range timers {
 			excused = excused || set.behind(now)
 			if set.by.At < before && set.due() <= now {
-				actor, text = id, fmt.Sprintf("the timer %q of %s, set by %s, did not fire", name, id, set.by.Place())
+				actor = id
+				text = fmt.Sprintf("the timer %q of %s, set by %s, did not fire", name, id, set.by.Place())
 			}
 		}
 	}
 	for _, st := range s.streams {
 		for pair, queue := range st.queues {
 			if len(queue) > 0 && queue[0].by.At < before {
-				actor, text = pair[1], fmt.Sprintf("%s for %s, sent by %s, was not delivered",
+				actor = pair[1]
+				text = fmt.Sprintf("%s for %s, sent by %s, was not delivered",
 					queue[0].send.GetMethod(), pair[1], queue[0].by.Place())
 			}
 		}

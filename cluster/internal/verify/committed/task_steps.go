@@ -94,12 +94,14 @@ func (l *Log) taskReported(r *Turn, report *messages.TaskReport) {
 		l.World.Violate("a task's reports reach their command", "%s stores a report without %s", r.Place(), record.task.GetOnProgress())
 	}
 	state := proto.CloneOf(before)
-	state.Reports, state.ReportRejection = report.GetNumber(), r.Message.GetRejection()
+	state.Reports = report.GetNumber()
+	state.ReportRejection = r.Message.GetRejection()
 	if state.GetReportRejection() == nil {
 		state.Checkpoint = append([]byte{}, report.GetPayload()...)
 	}
 	record.setState(state)
-	r.payload, r.known = report.GetPayload(), true
+	r.payload = report.GetPayload()
+	r.known = true
 	l.internal(r)
 }
 

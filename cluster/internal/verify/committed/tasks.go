@@ -76,7 +76,8 @@ type labels map[actors.CanceledTask]uint64
 
 // setLabel records the ID of the task that has a label; 0: none has.
 func (l *Log) setLabel(actor actors.ActorID, task *messages.Work, id uint64) {
-	next, label := labels{}, actors.CanceledTask{Name: task.GetName(), Label: task.GetLabel()}
+	next := labels{}
+	label := actors.CanceledTask{Name: task.GetName(), Label: task.GetLabel()}
 	maps.Copy(next, l.labels[actor])
 	next[label] = id
 	if id == 0 {
@@ -207,7 +208,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 			command = task.GetIfFailed().GetMethod()
 		}
 		canceled := task.GetStopped() && d.GetError().GetCode() == "canceled" // needs no attempt
-		if s := task.GetState(); s.GetNode() == "" && !canceled || d.GetAttempt() != s.GetAttempt() || r.Method != command {
+		if s := task.GetState(); (s.GetNode() == "" && !canceled) || d.GetAttempt() != s.GetAttempt() || r.Method != command {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
 		r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()])
@@ -216,8 +217,9 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 				"%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
 		}
 	}
-	if f := record.task.GetIfFailed(); d.GetError() != nil || f != nil && r.Method == f.GetMethod() && r.Method != record.task.GetDone() {
-		r.payload, r.known = f.GetPayload(), true
+	if f := record.task.GetIfFailed(); d.GetError() != nil || (f != nil && r.Method == f.GetMethod() && r.Method != record.task.GetDone()) {
+		r.payload = f.GetPayload()
+		r.known = true
 	}
 	if l.World.MasterSince(r.Partition, record.by.At) {
 		l.World.Reached(ProbeTaskLater)

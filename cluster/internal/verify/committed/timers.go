@@ -44,7 +44,9 @@ func (l *Log) fired(r *Turn, f *messages.Fired) {
 	} else {
 		l.renewed(r, set.change.GetTimer(), r.Message.GetTimers()[i].GetTimer())
 	}
-	r.Method, r.payload, r.known, r.timer = set.change.GetTimer().GetMethod(), set.change.GetTimer().GetPayload(), true, set.change
+	r.Method = set.change.GetTimer().GetMethod()
+	r.payload = set.change.GetTimer().GetPayload()
+	r.known, r.timer = true, set.change
 	r.Origin = set.by
 	if f.GetGiveUp() {
 		l.World.Reached(ProbeGaveUp)
@@ -148,7 +150,7 @@ func (l *Log) openTimers(since int64) string {
 	var first *timerSet
 	for _, timers := range l.timers {
 		for _, set := range timers {
-			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() ||
+			open := (!repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock()) ||
 				set.behind(l.World.LatestClock()) || set.due() <= since
 			if open && !l.stranded(set.work()) && (first == nil ||
 				cmp.Or(rows.CompareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
@@ -204,7 +206,8 @@ func (l *Log) waits(
 	})
 	for id, timers := range l.timers {
 		for _, set := range timers {
-			t, wait := set.change.GetTimer(), time.Duration(set.due()-now)
+			t := set.change.GetTimer()
+			wait := time.Duration(set.due() - now)
 			if t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL {
 				period := time.Duration(stepOf(t)(t.GetDue()) - t.GetDue())
 				most = min(most, min(limit, wait)+missedMax*min(limit, period))

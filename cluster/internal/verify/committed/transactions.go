@@ -119,7 +119,8 @@ func withoutExpiry(t *messages.Turn) *messages.Turn {
 
 // prepared records a new or restored lock.
 func (l *Log) prepared(r *Turn, row *messages.PreparedTurn) {
-	r.Method, r.lock = row.GetTurn().GetMethod(), nil
+	r.Method = row.GetTurn().GetMethod()
+	r.lock = nil
 	own := &lock{by: r, row: row}
 	l.locks[r.Actor] = own
 	l.markUnsearchable(r.Actor.Kind)
@@ -131,7 +132,8 @@ func (l *Log) prepared(r *Turn, row *messages.PreparedTurn) {
 		return
 	}
 	l.checkAfter(r, own.sender.by)
-	sends, rest := row.GetSends(), own.sender.row.GetSends()[1:]
+	sends := row.GetSends()
+	rest := own.sender.row.GetSends()[1:]
 	if len(sends) < len(rest) || !slices.EqualFunc(sends[len(sends)-len(rest):], rest, equalSends) {
 		l.violate(allOrNothing, r, "drops atomic sends of %s", own.sender.by.Place())
 	}
@@ -149,7 +151,7 @@ func (l *Log) senderOf(r *Turn, t *messages.Turn) *lock {
 		l.violate(sendFollowsPrepare, r, "handles an atomic send for which no committed prepared turn waits")
 		return nil
 	}
-	if s := sender.row.GetSends()[0]; r.Actor != sender.waitsFor() || r.Method != "" && r.Method != s.GetMethod() {
+	if s := sender.row.GetSends()[0]; r.Actor != sender.waitsFor() || (r.Method != "" && r.Method != s.GetMethod()) {
 		l.violate("sends arrive at their receiver", r, "takes %s of %s", s.GetMethod(), sender.waitsFor())
 	}
 	return sender
@@ -179,9 +181,12 @@ func (l *Log) answered(r *Turn) {
 		return
 	}
 	send := sender.row.GetSends()[0]
-	sender.answer, r.request, r.payload, r.known, r.Origin = r, send, send.GetPayload(), true, sender.by
+	sender.answer, r.request = r, send
+	r.payload = send.GetPayload()
+	r.known, r.Origin = true, sender.by
 	if from := l.locks[actors.ActorID{Kind: send.GetFromKind(), Key: send.GetFromKey()}]; from != nil {
-		r.Origin, from.receivers = from.by, append(from.receivers, r)
+		r.Origin = from.by
+		from.receivers = append(from.receivers, r)
 	}
 	if t.GetDecides() {
 		return
@@ -223,10 +228,12 @@ func (l *Log) decided(r *Turn) {
 	if own.by.release != r.release { // the handler ran under an earlier master
 		entry := *r.Entry
 		entry.release = own.by.release
-		r.Entry, r.receivers = &entry, l.BehaviorsOf(entry.release)
+		r.Entry = &entry
+		r.receivers = l.BehaviorsOf(entry.release)
 	}
 	l.checkDecision(r, own)
-	prepared, why := own.row.GetTurn(), t.GetRejection()
+	prepared := own.row.GetTurn()
+	why := t.GetRejection()
 	aborted := why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED
 	switch {
 	case aborted:
@@ -246,7 +253,8 @@ func (l *Log) decided(r *Turn) {
 
 // checkDecision compares a decision with the next actor's answer. Without an answer, a turn may only be aborted.
 func (l *Log) checkDecision(r *Turn, own *lock) {
-	id, got := atomicIDOf(own.row.GetRequest()), r.Message.GetRejection()
+	id := atomicIDOf(own.row.GetRequest())
+	got := r.Message.GetRejection()
 	want, answered := l.restoredAnswers[id]
 	switch next := l.locks[own.waitsFor()]; {
 	case own.row.GetCommitted():
@@ -255,7 +263,7 @@ func (l *Log) checkDecision(r *Turn, own *lock) {
 		want = own.answer.Message.GetRejection()
 		l.checkAfter(r, own.answer)
 	case answered:
-	case got.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || next != nil && atomicIDOf(next.row.GetTurn().GetRequest()) == id:
+	case got.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || (next != nil && atomicIDOf(next.row.GetTurn().GetRequest()) == id):
 		l.violate(allOrNothing, r, "is %s before %s has answered", decisionText(got), own.waitsFor())
 		return
 	default:
@@ -293,13 +301,14 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 	if row == nil || r.discarded() {
 		return
 	}
-	prepared, decided := proto.CloneOf(row.GetTurn()), r.handled()
+	prepared := proto.CloneOf(row.GetTurn())
+	decided := r.handled()
 	if prepared.GetState().GetDeleted() != decided.GetState().GetDeleted() ||
 		(prepared.GetErasure() == nil) != (decided.GetErasure() == nil) {
 		l.violate(hasPreparedEffects, r, "and %s differ in the deletion of the actor", r.lock.by.Place())
 	}
 	// The engine adds sends and cancellations to an erasure, and the reply to a send that only a backup knows.
-	if prepared.GetErasure() != nil || r.request == nil && prepared.GetCause() != nil {
+	if prepared.GetErasure() != nil || (r.request == nil && prepared.GetCause() != nil) {
 		return
 	}
 	for _, task := range row.GetCanceledTasks() {
@@ -311,7 +320,8 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 		after.Apply(&messages.Turn{State: t.GetState()})
 		return result{effects: outward(t, append([]byte{}, after.State...), nil)}
 	}
-	if want, got := effects(prepared), effects(decided); !bytes.Equal(want.effects, got.effects) {
+	want := effects(prepared)
+	if got := effects(decided); !bytes.Equal(want.effects, got.effects) {
 		l.violate(hasPreparedEffects, r, "has other effects than its prepared turn. Prepared -> decided:%s",
 			l.differences(r, before.State, want, got))
 	}

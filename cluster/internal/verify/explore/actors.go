@@ -126,7 +126,7 @@ func (e *Explorer) pick() (*kind, *actor) {
 	}
 	a := chosen.active[slot]
 	if a.requests >= e.RequestsMax ||
-		a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn) || chosen.workflow && e.oneIn(leaveRunOneIn)) {
+		(a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn) || (chosen.workflow && e.oneIn(leaveRunOneIn)))) {
 		a = e.newActor(chosen)
 		chosen.active[slot] = a
 	}
@@ -138,7 +138,7 @@ func (e *Explorer) pick() (*kind, *actor) {
 // methods returns the methods to try next. An actor that makes no progress avoids none.
 func (a *actor) methods(k *kind) []*method {
 	list := slices.DeleteFunc(slices.Clone(k.methods), func(m *method) bool { return a.avoids[m] })
-	if len(list) == 0 || a.idle > 0 && a.idle%2 == 0 {
+	if len(list) == 0 || (a.idle > 0 && a.idle%2 == 0) {
 		return k.methods
 	}
 	return list
@@ -166,7 +166,8 @@ func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 	}
 	a := e.actor(id)
 	a.state.Apply(t)
-	a.exists, a.current = a.exists || t.GetState() != nil, false
+	a.exists = a.exists || t.GetState() != nil
+	a.current = false
 	if k := e.kind(id.Kind); k != nil && k.workflow {
 		e.runChanged(k, a, t)
 	}
@@ -198,7 +199,7 @@ func (e *Explorer) sent(a *actor, id actors.ActorID) {
 	}
 	// Only a send reveals a key that the program chose itself.
 	to := e.actor(id)
-	if (!named && to.requests == 0 || e.oneIn(16)) && to.requests < e.RequestsMax && !slices.Contains(k.active, to) {
+	if ((!named && to.requests == 0) || e.oneIn(16)) && to.requests < e.RequestsMax && !slices.Contains(k.active, to) {
 		to.idle = 0
 		k.active[e.Rand.IntN(len(k.active))] = to
 	}

@@ -62,7 +62,8 @@ func (s step) outcomeWith(after protoreflect.Message) feature {
 // features returns the outcome, the outcome in this stage of the state, and the magnitude of
 // each field that changed.
 func (s step) features() []feature {
-	before, after := decode(s.behavior.State(), s.before), decode(s.behavior.State(), s.State)
+	before := decode(s.behavior.State(), s.before)
+	after := decode(s.behavior.State(), s.State)
 	outcome := s.outcomeWith(after)
 	list := []feature{outcome, outcome.withStage(before)}
 	if !s.Changed || s.ahead.path != 0 {

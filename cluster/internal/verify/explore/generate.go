@@ -40,7 +40,8 @@ type generator struct {
 
 // RandomMessage returns an encoded message with small random values in all kinds of fields.
 func RandomMessage(r *rand.Rand, t protoreflect.MessageType) []byte {
-	e, m := New(Config{Rand: r}), t.New()
+	e := New(Config{Rand: r})
+	m := t.New()
 	e.now = time.Unix(0, 0)
 	generator{e, &actor{}, &method{}}.fill(m, "", 0)
 	return encode(m)
@@ -139,7 +140,7 @@ func (g generator) source(f *field) memory {
 		return g.replies
 	case n < 55:
 		return f.accepted
-	case n < 58 || n < 75 && !g.method.accepted:
+	case n < 58 || (n < 75 && !g.method.accepted):
 		return g.method.quoted
 	default:
 		return memory{}
@@ -161,7 +162,7 @@ func (g generator) text(path string) string {
 		return g.key(oneOf(g.Rand, g.kinds))
 	case n < 30:
 		return "w" + strconv.Itoa(g.Rand.IntN(1000))
-	case n < 33 || n < 55 && !g.method.accepted && g.method.trials > searchCandidates:
+	case n < 33 || (n < 55 && !g.method.accepted && g.method.trials > searchCandidates):
 		t := g.time()
 		return oneOf(g.Rand, []string{
 			"a@example.com", "https://example.com/a", "USD", "12345", "123e4567-e89b-42d3-a456-426614174000", "5s",
@@ -185,17 +186,17 @@ func (g generator) number(d protoreflect.FieldDescriptor, path string) int64 {
 		return oneOf(g.Rand, f.limits).value
 	case ok:
 		n += oneOf(g.Rand, []int64{-1, 0, 0, 0, 1})
-	case g.oneIn(30) || !g.method.accepted && g.oneIn(5):
+	case g.oneIn(30) || (!g.method.accepted && g.oneIn(5)):
 		t := g.time()
 		n = oneOf(g.Rand, []int64{t.Unix(), t.UnixMilli(), t.UnixNano()})
 	default:
 		n = g.smallNumber()
 	}
 	_, signed := rangeOf(d)
-	large := n > safeMax || n < -safeMax || n < 0 && !signed
+	large := n > safeMax || n < -safeMax || (n < 0 && !signed)
 	// A method that rejects all small numbers may need a token or a time.
 	needed := !g.method.accepted && g.method.trials > 4*searchCandidates
-	if large && (f.isSize || !f.searched && !needed) {
+	if large && (f.isSize || (!f.searched && !needed)) {
 		return g.smallNumber()
 	}
 	return n

@@ -32,7 +32,8 @@ func ParseHints(behaviors []*actors.Behavior, hints []string) (Hints, error) {
 
 func (h Hints) add(behaviors []*actors.Behavior, hint string) error {
 	target, text, found := strings.Cut(hint, "=")
-	names, text := strings.Split(strings.TrimSpace(target), "."), strings.TrimSpace(text)
+	names := strings.Split(strings.TrimSpace(target), ".")
+	text = strings.TrimSpace(text)
 	if !found || len(names) == 2 || !utf8.ValidString(text) {
 		return errors.New("write kind.Method.field=value, or kind=key")
 	}
@@ -52,7 +53,8 @@ func (h Hints) add(behaviors []*actors.Behavior, hint string) error {
 		return fmt.Errorf("%s is internal; give a hint for the request that leads to it", m)
 	}
 	var f protoreflect.FieldDescriptor
-	path, message := m.String(), m.Request.Descriptor()
+	path := m.String()
+	message := m.Request.Descriptor()
 	for _, name := range names[2:] {
 		if message == nil || message.Fields().Len() == 0 {
 			return fmt.Errorf("%s has no fields", path)
@@ -61,7 +63,8 @@ func (h Hints) add(behaviors []*actors.Behavior, hint string) error {
 		if err != nil {
 			return err
 		}
-		path, message = path+"."+nameOf(f), f.Message()
+		path = path + "." + nameOf(f)
+		message = f.Message()
 	}
 	switch {
 	case isTime(f):

@@ -17,7 +17,7 @@ func (e *Explorer) findLimits(a *actor, t *trial) {
 	walk(request, t.method.String(), func(l leaf) {
 		f := e.field(l.path)
 		_, numeric := numberOf(l.value)
-		if !numeric || l.set == nil || f.isSize || f.searched && !e.oneIn(100) || isTime(l.field) {
+		if !numeric || l.set == nil || f.isSize || (f.searched && !e.oneIn(100)) || isTime(l.field) {
 			return
 		}
 		defer l.set(l.value)
@@ -50,7 +50,8 @@ type limitSearch struct {
 // search raises the number in steps, and bisects each step that changes the outcome. It stops
 // if the effects grow with the number: a huge one would exhaust the memory.
 func (s limitSearch) search(most int64) {
-	low, below := int64(0), s.with(0)
+	low := int64(0)
+	below := s.with(0)
 	for high := int64(1); low < most; high = min(high, most/16+1) * 16 {
 		above := s.with(high)
 		// A run that takes another path has other steps, which says nothing about the number.

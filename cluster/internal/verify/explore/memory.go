@@ -97,7 +97,8 @@ func (s sample[T]) draw(r *rand.Rand, path string) (value T, ok bool) {
 	}
 	value = oneOf(r, s).value
 	if r.IntN(4) > 0 {
-		name, matches := path[strings.LastIndexByte(path, '.'):], 0
+		name := path[strings.LastIndexByte(path, '.'):]
+		matches := 0
 		for _, v := range s {
 			if strings.HasSuffix(v.path, name) {
 				matches++

@@ -36,7 +36,8 @@ func walk(m protoreflect.Message, path string, visit func(leaf)) {
 		if !m.Has(f) {
 			continue
 		}
-		switch path, v := path+"."+string(f.Name()), m.Get(f); {
+		path := path + "." + string(f.Name())
+		switch v := m.Get(f); {
 		case f.IsMap():
 			keys := sortedKeys(v.Map())
 			for _, k := range keys[:min(len(keys), elementsWalked)] {

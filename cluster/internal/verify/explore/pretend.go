@@ -35,7 +35,8 @@ const reportsMax = 3
 // PretendTask stands in for one attempt of a task. About one task in eight fails for good. Equal requests
 // have equal results, unless the task has retries: then one attempt in eight fails, too.
 func PretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, known KnownTask) ([]byte, error) {
-	seed, task := xxhash.Sum64(payload), actors.RunningTask(ctx)
+	seed := xxhash.Sum64(payload)
+	task := actors.RunningTask(ctx)
 	retries := w.Policy.MaxAttempts > 1 || w.Policy.MaxAttempts == actors.UnlimitedAttempts
 	if known.Step { // a compensation is retried until it succeeds
 		seed += xxhash.Sum64String(fmt.Sprint(task.Actor, task.Label, task.Attempt, known.Retry))

@@ -45,7 +45,8 @@ const (
 func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial {
 	t := &trial{method: m, request: request, payload: encode(request), seed: e.Rand.Uint64()}
 	s := e.runAhead(a, t.input(e, t.payload))
-	t.accepted, t.changed = s.accepted(), s.changed()
+	t.accepted = s.accepted()
+	t.changed = s.changed()
 	t.features = s.features()
 	if m.Name == workflows.Start {
 		t.steps = s.ahead.steps
@@ -109,7 +110,8 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 		handle = a.Query
 	}
 	s.Effects, err = handle(in)
-	s.failed, s.Timers = err != nil, slices.DeleteFunc(s.Timers, protocol.IsExpiry)
+	s.failed = err != nil
+	s.Timers = slices.DeleteFunc(s.Timers, protocol.IsExpiry)
 	s.Sends = append(slices.Clip(s.Sends), s.Atomic...)
 	for _, send := range s.Sends {
 		e.Coverage.Expect(coverage.Send(id.Kind, in.Method.Name, send))

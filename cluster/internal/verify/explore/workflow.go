@@ -93,7 +93,7 @@ func (e *Explorer) runChanged(k *kind, a *actor, t *messages.Turn) {
 	}
 	// Schedules and the workers of maps have no Info.
 	if run := workflows.State(&a.state); run.GetInfo() != nil && !run.GetInfo().GetEnded() &&
-		(e.oneIn(returnOneIn) || len(awaitedSignals(run)) > 0 && !e.oneIn(4)) {
+		(e.oneIn(returnOneIn) || (len(awaitedSignals(run)) > 0 && !e.oneIn(4))) {
 		a.idle = 0
 		k.active[e.Rand.IntN(len(k.active))] = a
 	}
@@ -144,7 +144,8 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 	if name := in.Method.Name; !e.kind(a.id.Kind).workflow || !first.Changed || name == workflows.Cancel || name == workflows.Retry {
 		return first
 	}
-	state, r := a.state.Clone(), rand.New(rand.NewPCG(in.Seed, 0))
+	state := a.state.Clone()
+	r := rand.New(rand.NewPCG(in.Seed, 0))
 	round := max(1, workflows.State(state).GetInfo().GetRound())
 	var sorts []string
 	var info *runpb.Info
@@ -165,13 +166,14 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 		if info.GetRound() != round || info.GetStatus() != workflows.Running || len(info.GetWaiting()) == 0 {
 			break
 		}
-		if len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps || items > wideSteps {
+		if (len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps) || items > wideSteps {
 			break // the remaining turns would not get past a fan-out
 		}
 		in = e.endOf(a.id, state, oneOf(r, info.GetWaiting()), in, r)
 		s = e.run(a.id, state, in)
 	}
-	first.ahead.reason, first.ahead.steps = info.GetFailure().GetMessage(), int(info.GetSteps())+items
+	first.ahead.reason = info.GetFailure().GetMessage()
+	first.ahead.steps = int(info.GetSteps()) + items
 	first.ahead.bytes += items * itemBytes
 	first.ahead.refused = info.GetEnded() && info.GetFailure() != nil && info.GetSteps() == 0
 	first.ahead.path = feature(1).withText(info.GetStatus()).withText(info.GetFailure().GetCode()).withText(wording(first.ahead.reason))
@@ -191,7 +193,8 @@ func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *ru
 	switch s.GetType() {
 	case workflows.Task:
 		if task, ok := b.Work(s.GetMethod()); ok {
-			in.Payload, in.Task = RandomMessage(r, task.Result), &actors.TaskInfo{
+			in.Payload = RandomMessage(r, task.Result)
+			in.Task = &actors.TaskInfo{
 				ID: s.GetId(), Actor: id, Name: task.Name, Label: s.GetName(), Attempt: 1,
 			}
 		}
@@ -210,7 +213,8 @@ func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *ru
 		in.Payload, _ = proto.Marshal(&runpb.Info{Status: workflows.Completed, Ended: true}) // it always encodes
 	case workflows.Signal:
 		if signal, ok := b.Method(s.GetMethod()); ok {
-			in.Method, in.Payload = signal, RandomMessage(r, signal.Request)
+			in.Method = signal
+			in.Payload = RandomMessage(r, signal.Request)
 		}
 	default:
 		in.Method, _ = b.Method(workflows.Wake)
@@ -224,12 +228,14 @@ func (e *Explorer) answer(
 	from actors.ActorID, state *consistency.ActorState, s *runpb.Step, in actors.Input,
 ) ([]byte, *messages.Rejection) {
 	failed := &messages.Rejection{Code: actors.FailureError}
-	steps, b := workflows.Journal(state), e.behaviors[s.GetKind()]
+	steps := workflows.Journal(state)
+	b := e.behaviors[s.GetKind()]
 	i := slices.IndexFunc(steps, func(row *runpb.Step) bool { return row.GetId() == s.GetId() })
 	if i < 0 || b == nil {
 		return nil, failed
 	}
-	in.From, in.Payload = from, steps[i].GetRequest().GetValue()
+	in.From = from
+	in.Payload = steps[i].GetRequest().GetValue()
 	in.Method, _ = b.Method(s.GetMethod())
 	if in.Method == nil {
 		return nil, failed

@@ -19,7 +19,8 @@ type codec struct {
 // consumed drops n decoded bytes; a negative n is an error of protowire.
 func (c *codec) consumed(n int) {
 	if n < 0 {
-		c.data, c.err = nil, protowire.ParseError(n)
+		c.data = nil
+		c.err = protowire.ParseError(n)
 		return
 	}
 	c.data = c.data[n:]

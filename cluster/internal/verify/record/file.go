@@ -57,7 +57,8 @@ func NewWriter(path string, failed func(error)) (*Writer, error) {
 
 // Write appends an event with one system call, so that it survives the end of the process.
 func (w *Writer) Write(e Event) {
-	c, now := &codec{data: append(make([]byte, 0, 256), e.tag())}, time.Now().UnixNano()
+	c := &codec{data: append(make([]byte, 0, 256), e.tag())}
+	now := time.Now().UnixNano()
 	numbers(c, &now)
 	e.fields(c)
 	_, err := w.file.Write(frame(c.data))
@@ -128,7 +129,9 @@ func decode(body []byte, visit func(Event, time.Time)) error {
 	if body == nil {
 		return nil
 	}
-	c, e, at := &codec{decoding: true, data: body[1:]}, newEvent(body[0]), int64(0)
+	c := &codec{decoding: true, data: body[1:]}
+	e := newEvent(body[0])
+	at := int64(0)
 	if e == nil {
 		return fmt.Errorf("the record of the chaos run has an event of the unknown type %d", body[0])
 	}

@@ -25,7 +25,10 @@ func open(t *testing.T) (path string, w *Writer, read func() []Event) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _, _ = w.Close(), r.Close() })
+	t.Cleanup(func() {
+		_ = w.Close()
+		_ = r.Close()
+	})
 	return path, w, func() (events []Event) {
 		n, err := r.Unread()
 		if err == nil {

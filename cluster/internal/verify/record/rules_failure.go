@@ -22,7 +22,7 @@ func PanicSite() string {
 	for panicking := false; ; {
 		f, more := frames.Next()
 		inRuntime := strings.HasPrefix(f.Function, "runtime.") || strings.HasPrefix(f.Function, "internal/runtime/")
-		if !more || panicking && !inRuntime {
+		if !more || (panicking && !inRuntime) {
 			return fmt.Sprintf("%s:%d", f.File, f.Line)
 		}
 		panicking = panicking || f.Function == "runtime.gopanic"

@@ -54,13 +54,14 @@ func Overflow(inputs, outputs []CheckedMessage) string {
 	for _, m := range outputs {
 		results = append(results, m.integers()...)
 	}
-	results = slices.DeleteFunc(results, func(n integer) bool { return n.bits < nearby || n.signed && -n.bits < nearby })
+	results = slices.DeleteFunc(results, func(n integer) bool { return n.bits < nearby || (n.signed && -n.bits < nearby) })
 	if len(results) == 0 {
 		return ""
 	}
 	for _, m := range inputs {
 		list := m.integers()
-		all, operands = append(all, list...), append(operands, list[:min(len(list), operandsMax)]...)
+		all = append(all, list...)
+		operands = append(operands, list[:min(len(list), operandsMax)]...)
 	}
 	for _, r := range results {
 		if slices.ContainsFunc(all, func(n integer) bool { return n.bits == r.bits }) {

@@ -39,7 +39,9 @@ func TestOverflow(t *testing.T) {
 }
 
 func TestGoroutinesOfOtherCodeAreIgnored(t *testing.T) {
-	ctx, start, started := t.Context(), make(chan bool), make(chan bool)
+	ctx := t.Context()
+	start := make(chan bool)
+	started := make(chan bool)
 	defer close(start)
 	go func() {
 		for range start {

@@ -48,7 +48,8 @@ var (
 // numbers, the time or a counter. It returns nil if there is none, or if another difference shows
 // that the second request asks for something else.
 func newValue(request protoreflect.MessageType, first, second []byte, received func() *inputs) (found *change) {
-	before, after := fieldsOf(request, first), fieldsOf(request, second)
+	before := fieldsOf(request, first)
+	after := fieldsOf(request, second)
 	all := maps.Clone(before)
 	maps.Copy(all, after)
 	for _, path := range slices.Sorted(maps.Keys(all)) {
@@ -78,14 +79,15 @@ func (c *change) looksGenerated() bool {
 	case string:
 		before, _ := c.before.(string)
 		return isKey(c.field) ||
-			!slices.Equal(digits.FindAllString(before, -1), digits.FindAllString(after, -1)) && !strings.Contains(after, " ")
+			(!slices.Equal(digits.FindAllString(before, -1), digits.FindAllString(after, -1)) && !strings.Contains(after, " "))
 	}
 	return false
 }
 
 // fieldsOf returns the scalars and times of an encoded message, by path.
 func fieldsOf(t protoreflect.MessageType, encoded []byte) map[string]any {
-	m, fields := t.New(), map[string]any{}
+	m := t.New()
+	fields := map[string]any{}
 	if proto.Unmarshal(encoded, m.Interface()) == nil {
 		addFields(fields, "", m)
 	}
@@ -170,7 +172,7 @@ func (in *inputs) explain(c *change) bool {
 	case string:
 		before, _ := c.before.(string)
 		for text := range in.texts {
-			if text == after || len(text) > 1 && hasWord(after, text) && !hasWord(before, text) {
+			if text == after || (len(text) > 1 && hasWord(after, text) && !hasWord(before, text)) {
 				return true
 			}
 		}

@@ -95,11 +95,13 @@ var digits = regexp.MustCompile("[0-9]+")
 
 // restarted checks a task that an earlier one has led to.
 func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ended bool) {
-	kind, name := t.Actor.Kind, task.GetName()
+	kind := t.Actor.Kind
+	name := task.GetName()
 	starter, handler, step := kind+"."+t.Method, t.Method, ""
 	loop := fmt.Sprintf("%s starts %s again after a success", starter, name)
 	if r.log.IsWorkflow(kind) {
-		starter, handler, step = "a run of "+kind, name, fmt.Sprintf("step %q, ", task.GetLabel())
+		starter, handler = "a run of "+kind, name
+		step = fmt.Sprintf("step %q, ", task.GetLabel())
 		loop = fmt.Sprintf("step %q of %s starts %s again after a success", digits.ReplaceAllString(task.GetLabel(), "N"), kind, name)
 		if r.rounds[taskID{t.Actor, earlier.GetId()}] != r.rounds[taskID{t.Actor, task.GetId()}] {
 			loop += " in an earlier round" // a monthly charge says nothing about the retries within a month
@@ -111,7 +113,7 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 		return
 	}
 	method, ok := r.behaviors[kind].Work(name)
-	if !ok || end != nil && (isRejection(end.GetError()) || r.retriesForever(kind, name)) {
+	if !ok || (end != nil && (isRejection(end.GetError()) || r.retriesForever(kind, name))) {
 		return // the outcome is known, and a new attempt needs a new key
 	}
 	change := newValue(method.Request, earlier.GetPayload(), task.GetPayload(), func() *inputs { return r.inputsUntil(t) })

@@ -187,14 +187,16 @@ func (c *checker) checkLoop(r run) {
 		}
 	}
 	turns := c.log.Turns()[r.id]
-	ahead, now := c.copyOf(r.id, r.stored), time.Unix(0, turns[len(turns)-1].Time())
+	ahead := c.copyOf(r.id, r.stored)
+	now := time.Unix(0, turns[len(turns)-1].Time())
 	info, size := r.info, 0
 	for n := 0; n < turnsAhead && size < bytesAhead && info.GetStatus() == workflows.Running && info.GetRound() == r.info.GetRound(); n++ {
 		i := slices.IndexFunc(info.GetWaiting(), isLimited)
 		if i < 0 {
 			return
 		}
-		s, method := info.GetWaiting()[i], workflows.StepEnded
+		s := info.GetWaiting()[i]
+		method := workflows.StepEnded
 		now = now.Add(time.Second)
 		in := actors.Input{CorrelationID: s.GetId()}
 		if due := s.GetDueTime(); due != nil {

@@ -120,7 +120,8 @@ var statusNames = []protoreflect.Name{"status", "state", "stage", "phase"}
 func addStages(stages map[string]stage, prefix string, m protoreflect.Message, by stage) {
 	const valueMax = 40
 	for f, v := range m.Range {
-		path, value := prefix+string(f.Name()), ""
+		path := prefix + string(f.Name())
+		value := ""
 		by.status = f.Kind() != protoreflect.BoolKind
 		switch {
 		case f.IsList() || f.IsMap():

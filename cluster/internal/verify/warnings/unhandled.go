@@ -28,7 +28,9 @@ func (c *checker) checkUnhandled() {
 const detailMax = 60
 
 func (c *checker) lostRejection(t *committed.Turn) {
-	s, from, rejection := t.Send(), t.Origin, t.Message.GetRejection()
+	s := t.Send()
+	from := t.Origin
+	rejection := t.Message.GetRejection()
 	method := t.Actor.Kind + "." + s.GetMethod()
 	w := coverage.Warning{Code: codeLostRejection, Handler: s.GetMethod(), Detail: schema.Clip(rejection.GetMessage(), detailMax)}
 	switch {
@@ -52,8 +54,9 @@ func (c *checker) lostRejection(t *committed.Turn) {
 }
 
 func (c *checker) lostFailure(t *committed.Turn) {
-	name, failure := t.Task().GetName(), t.Message.GetCause().GetWork().GetError()
-	if t.Origin.Method == "" || c.retriesForever(t.Actor.Kind, name) && failure.GetMessage() == explore.TaskFailure {
+	name := t.Task().GetName()
+	failure := t.Message.GetCause().GetWork().GetError()
+	if t.Origin.Method == "" || (c.retriesForever(t.Actor.Kind, name) && failure.GetMessage() == explore.TaskFailure) {
 		return
 	}
 	c.warn(t.Actor, coverage.Warning{

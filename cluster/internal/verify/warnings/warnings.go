@@ -80,6 +80,8 @@ func (c *checker) warn(example actors.ActorID, w coverage.Warning) { c.suspect(e
 
 // suspect records a case of a warning that needs this many, and that each of the facts refutes.
 func (c *checker) suspect(example actors.ActorID, w coverage.Warning, needs int, unless ...string) {
-	w.Kind, w.Actor, w.Seed = example.Kind, example.String(), c.seed
+	w.Kind = example.Kind
+	w.Actor = example.String()
+	w.Seed = c.seed
 	c.Suspect(coverage.Suspicion{Warning: w, Needs: needs, Unless: unless})
 }

@@ -75,7 +75,7 @@ func simulate(t *testing.T, programs []program, methods ...string) *coverage.Rep
 				}
 			}
 		}
-		if p.want == "" && len(got) > 0 || p.want != "" && (len(got) != 1 || !strings.Contains(got[0], p.want)) {
+		if (p.want == "" && len(got) > 0) || (p.want != "" && (len(got) != 1 || !strings.Contains(got[0], p.want))) {
 			t.Errorf("%s: got %q, want %q", p.kind, got, p.want)
 		}
 	}
@@ -91,7 +91,8 @@ func payer(failure error, request func(tx) record) func(string) *actors.Behavior
 		pay := command(kind, "Pay")
 		failed := command(kind, "Failed")
 		done := command(kind, "Done")
-		start, offer := command(kind, "Start"), command(kind, "Offer")
+		start := command(kind, "Start")
+		offer := command(kind, "Offer")
 		return actors.Define(kind,
 			on(start, func(tx tx, _ record) { // a message from another actor is an input
 				offer.Send(tx, tx.Actor().Key+"p", &runpb.Step{Name: "card-1-" + tx.Actor().Key, Winner: "card-2-" + tx.Actor().Key})
@@ -113,7 +114,9 @@ func payer(failure error, request func(tx) record) func(string) *actors.Behavior
 
 // poller starts a task each second, whatever became of the last one. Every second one fails.
 func poller(kind string) *actors.Behavior {
-	poll, tick, done := actors.NewTask[record, record](kind, "Poll"), command(kind, "Tick"), command(kind, "Done")
+	poll := actors.NewTask[record, record](kind, "Poll")
+	tick := command(kind, "Tick")
+	done := command(kind, "Done")
 	next := func(tx tx, _ record) {
 		if tx.State.Attempts < 4 {
 			tick.Schedule(tx, nil, actors.In(time.Second))
@@ -137,7 +140,8 @@ func flow(
 	result error, run func(*workflow.Run, actors.Task[record, record], workflow.Signal[record]), options ...actors.Option,
 ) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
-		task, signal := actors.NewTask[record, record](kind, "Charge"), workflow.NewSignal[record](kind, "Approve")
+		task := actors.NewTask[record, record](kind, "Charge")
+		signal := workflow.NewSignal[record](kind, "Approve")
 		return workflow.Define(workflow.New[record, record](kind),
 			func(r *workflow.Run, _ record) (record, error) {
 				run(r, task, signal)
@@ -164,7 +168,8 @@ func twoSteps(key func(r *workflow.Run) string) func(string) *actors.Behavior {
 
 // monthly retries the charge of its second round with a new ID.
 func monthly(kind string) *actors.Behavior {
-	w, charge := workflow.New[record, record](kind), actors.NewTask[record, record](kind, "Charge")
+	w := workflow.New[record, record](kind)
+	charge := actors.NewTask[record, record](kind, "Charge")
 	return workflow.Define(w, func(r *workflow.Run, m record) (record, error) {
 		for i := range 2 {
 			if _, err := workflow.Task(r, fmt.Sprint("charge ", i), charge,
@@ -230,7 +235,8 @@ func order(when actors.SendOption, pay, rate func(tx, record)) func(string) *act
 }
 
 func TestStaleTimers(t *testing.T) {
-	soon, daily := actors.In(10*time.Second), actors.Every(24*time.Hour)
+	soon := actors.In(10 * time.Second)
+	daily := actors.Every(24 * time.Hour)
 	pay := func(tx tx, _ record) { tx.State.Name = "paid" }
 	withStatus := func(tx tx, _ record) { tx.State.Name, tx.State.Status = "paid", "paid" }
 	rate := func(tx tx, _ record) { tx.State.Attempts++ }
@@ -273,7 +279,8 @@ func TestEndlessRuns(t *testing.T) {
 		{"limited", "", flow(nil, poll(50))},
 		{"undone", "", flow(nil, undo)},
 		{"lasts", "", func(kind string) *actors.Behavior {
-			w, approve := workflow.New[record, record](kind), workflow.NewSignal[record](kind, "Approve")
+			w := workflow.New[record, record](kind)
+			approve := workflow.NewSignal[record](kind, "Approve")
 			return workflow.Define(w, func(r *workflow.Run, m record) (record, error) {
 				approve.Receive(r, "next", time.Duration(2-r.Round())*time.Second)
 				return w.Continue(r, m)
@@ -285,7 +292,8 @@ func TestEndlessRuns(t *testing.T) {
 // sender sends a command that is rejected, or one whose reply is.
 func sender(method string, options func(accept, reject actors.Command[record, record]) []actors.SendOption) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
-		accept, reject := command(kind, "Accept"), command(kind, "Reject")
+		accept := command(kind, "Accept")
+		reject := command(kind, "Reject")
 		return actors.Define(kind, on(accept, func(tx, record) {}),
 			on(command(kind, "Start"), func(tx tx, _ record) { command(kind, method).Send(tx, "other", nil, options(accept, reject)...) }),
 			actors.On(reject, func(tx, record) (record, error) { return nil, actors.Reject("full", "no room") }))
@@ -294,7 +302,8 @@ func sender(method string, options func(accept, reject actors.Command[record, re
 
 func forgetsFailure(attempts int, failure error) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
-		mail, done := actors.NewTask[record, record](kind, "Mail"), command(kind, "Done")
+		mail := actors.NewTask[record, record](kind, "Mail")
+		done := command(kind, "Done")
 		return actors.Define(kind, on(done, func(tx, record) {}),
 			on(command(kind, "Start"), func(tx tx, _ record) { mail.Go(tx, nil, done) }),
 			actors.DoWith(mail, actors.TaskPolicy{MaxAttempts: attempts}, func(context.Context, record) (record, error) {
@@ -348,7 +357,8 @@ func TestSeedsAreJudgedTogether(t *testing.T) {
 		for _, fact := range facts {
 			e.Note(fact)
 		}
-		sent, received := coverage.New(), &coverage.Report{}
+		sent := coverage.New()
+		received := &coverage.Report{}
 		sent.Warn(e)
 		if encoded, err := json.Marshal(sent); err != nil || json.Unmarshal(encoded, received) != nil {
 			t.Fatal("the report does not survive JSON", err)
@@ -361,7 +371,8 @@ func TestSeedsAreJudgedTogether(t *testing.T) {
 		for i := range seeds {
 			sum.Add(seeds[(first+i)%len(seeds)])
 		}
-		if got, want := strings.Join(sum.Findings(), "\n"), "warning  frequent (3x)\n         example: order/1 in seed 1"; got != want {
+		want := "warning  frequent (3x)\n         example: order/1 in seed 1"
+		if got := strings.Join(sum.Findings(), "\n"); got != want {
 			t.Errorf("beginning with seed %d:\n%s", first+1, got)
 		}
 	}

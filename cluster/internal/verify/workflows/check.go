@@ -77,7 +77,8 @@ func (c *Checker) Take(t *committed.Turn, before *consistency.ActorState) {
 	if r == nil {
 		r = &run{log: c.log, parks: c.parks, releases: map[committed.Release]bool{}, model: newModel()}
 		if before != nil && len(before.State) > 0 {
-			r.stored, r.restored, r.unread = *before.Clone(), true, true
+			r.stored = *before.Clone()
+			r.restored, r.unread = true, true
 		}
 		c.runs[t.Actor] = r
 	}
@@ -87,7 +88,7 @@ func (c *Checker) Take(t *committed.Turn, before *consistency.ActorState) {
 // Forget frees the memory of a run if it has ended and expects no answer.
 func (c *Checker) Forget(id actors.ActorID) {
 	r := c.runs[id]
-	if r == nil || r.broken || r.state.GetInfo() != nil && !r.state.GetInfo().GetEnded() {
+	if r == nil || r.broken || (r.state.GetInfo() != nil && !r.state.GetInfo().GetEnded()) {
 		return
 	}
 	for _, e := range r.effects {
@@ -151,11 +152,13 @@ func violated(guarantee, format string, args ...any) *violation {
 
 // take applies a turn and checks it.
 func (r *run) take(t *committed.Turn) {
-	r.behavior, r.releases[t.Release()] = r.log.BehaviorOf(t), true
+	r.behavior = r.log.BehaviorOf(t)
+	r.releases[t.Release()] = true
 	if r.unread && !t.Restored() {
 		r.readBackup()
 	}
-	r.restored, r.unread = r.restored || t.Restored(), t.Restored()
+	r.restored = r.restored || t.Restored()
+	r.unread = t.Restored()
 	if !r.stored.Apply(t.Message) || r.broken || r.unread || t.Message.GetFenced() {
 		return
 	}
@@ -183,13 +186,15 @@ func (r *run) take(t *committed.Turn) {
 func (r *run) advance(t *committed.Turn) *change {
 	c := &change{Turn: t, before: r.state, steps: r.steps, previous: r.steps, answer: answerOf(t)}
 	c.accepted = t.Method != "" && t.Message.GetRejection() == nil
-	r.state, r.steps = State(&r.stored), slices.Clone(r.steps)
+	r.state = State(&r.stored)
+	r.steps = slices.Clone(r.steps)
 	if r.replaced(c) {
 		c.before, c.steps, c.previous, r.steps = &runpb.Run{}, nil, nil, nil
 	}
 	c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound())
 	if c.continued {
-		c.steps, r.steps = nil, Journal(&r.stored)
+		r.steps = Journal(&r.stored)
+		c.steps = nil
 		return c
 	}
 	for _, w := range t.Message.GetBuckets() {
@@ -212,7 +217,9 @@ func (r *run) replaced(c *change) bool {
 
 // readBackup takes a restored run as it is, and assumes that its open steps are under way.
 func (r *run) readBackup() {
-	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), receivable(&r.stored)
+	r.state = State(&r.stored)
+	r.steps = Journal(&r.stored)
+	r.signals = receivable(&r.stored)
 	r.watchers = slices.Clone(r.state.GetWatchers())
 	for _, s := range r.steps {
 		if !isExternal(s) {
@@ -229,8 +236,10 @@ func (r *run) readBackup() {
 }
 
 func (r *run) checkDeletion(c *change) *violation {
-	info, watchers := c.before.GetInfo(), r.watchers
-	r.model, r.restored = newModel(), false
+	info := c.before.GetInfo()
+	watchers := r.watchers
+	r.model = newModel()
+	r.restored = false
 	switch {
 	case !slices.Contains([]string{Wake, Erase, Launch}, c.Method): // an operator may delete anything
 	case c.Method == Erase && info == nil:
@@ -244,7 +253,8 @@ func (r *run) checkDeletion(c *change) *violation {
 
 // checkLife checks the start, the cancellation and the end of the run.
 func (r *run) checkLife(c *change) *violation {
-	before, after := c.before.GetInfo(), r.state.GetInfo()
+	before := c.before.GetInfo()
+	after := r.state.GetInfo()
 	switch {
 	case c.accepted && c.Method == Start && after == nil:
 		return violated(guaranteeInput, "accepts its start, and does not exist")
@@ -266,7 +276,7 @@ func (r *run) checkDeadline(c *change) *violation {
 	switch info := r.state.GetInfo(); {
 	case info.GetEnded() || !feature.RunDeadlines.InRun(r.state):
 	case r.state.GetOverdue():
-		if p := info.GetParked(); r.state.GetOutcome() == "" || p != nil && p.GetCode() != "invalid" {
+		if p := info.GetParked(); r.state.GetOutcome() == "" || (p != nil && p.GetCode() != "invalid") {
 			return violated(guaranteeDeadline, "is overdue, and stays %s", info.GetStatus())
 		}
 	case info.GetDeadline() == nil:
@@ -319,7 +329,8 @@ func (r *run) checkParked(c *change) *violation {
 	case c.before.GetInfo().GetParked() != nil: // it is from a backup, and gets a warning
 		return nil
 	}
-	where, reason := "before its first step", p.GetReason()
+	where := "before its first step"
+	reason := p.GetReason()
 	if p.GetStep() != "" {
 		where = fmt.Sprintf("at step %q", p.GetStep())
 	}
@@ -335,7 +346,8 @@ func (r *run) checkParked(c *change) *violation {
 
 // checkWatchers checks that each parent and each behavior that waits for the run gets its end once.
 func (r *run) checkWatchers(c *change) *violation {
-	info, joined := r.state.GetInfo(), ""
+	info := r.state.GetInfo()
+	joined := ""
 	if c.accepted && c.Method == Launch {
 		if m := decode(&runpb.Launch{}, c.Payload()); m.GetNotify() != "" {
 			from := c.Origin.Actor
@@ -386,7 +398,7 @@ func (r *run) checkProgress(c *change) *violation {
 	stopping := r.state.GetOutcome() != ""
 	continues := func(s *runpb.Step) bool {
 		switch {
-		case s.GetStatus() != open || s.GetType() == Signal && (stopping || len(r.signals[s.GetMethod()]) > 0):
+		case s.GetStatus() != open || (s.GetType() == Signal && (stopping || len(r.signals[s.GetMethod()]) > 0)):
 			return false
 		case s.GetDueTime() != nil:
 			return r.wakesBy(s.GetDueTime())

@@ -25,8 +25,10 @@ func (r *run) checkCompensations(c *change) *violation {
 			return violated(guaranteeCompensations, "goes on while step %q is open", s.GetName())
 		}
 	}
-	all, started := toRevert(r.steps[:first]), r.steps[first:]
-	due, reverts := slices.Clone(all), r.state.GetFunctionEnded() && info.GetStatus() != Completed
+	all := toRevert(r.steps[:first])
+	started := r.steps[first:]
+	due := slices.Clone(all)
+	reverts := r.state.GetFunctionEnded() && info.GetStatus() != Completed
 	last := -1 // the index in all of the step that was reverted last
 	for n, s := range started {
 		i := slices.IndexFunc(due, func(step *runpb.Step) bool { return compensates(s, step) })
@@ -36,7 +38,8 @@ func (r *run) checkCompensations(c *change) *violation {
 		case isNew && reverts && r.state.GetOutcome() == "", isNew && !reverts && !r.mayHaveLost(due[i]):
 			return violated(guaranteeCompensations, "is %s, and compensates %q", info.GetStatus(), s.GetCompensates())
 		}
-		last, due = slices.Index(all, due[i]), slices.Delete(due, i, i+1)
+		last = slices.Index(all, due[i])
+		due = slices.Delete(due, i, i+1)
 	}
 	if ends && !reverts {
 		due = slices.DeleteFunc(due, func(s *runpb.Step) bool { return !r.mustBeReverted(s) })

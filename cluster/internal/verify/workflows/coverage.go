@@ -63,7 +63,7 @@ func (r *run) count(c *change) {
 		if isNew {
 			Expect(report, kind, s)
 		}
-		expired := s.GetType() == sleep && s.GetStatus() == done || s.GetType() == Signal && s.GetStatus() == failed
+		expired := (s.GetType() == sleep && s.GetStatus() == done) || (s.GetType() == Signal && s.GetStatus() == failed)
 		if expired && (isNew || c.steps[i].GetStatus() == open) {
 			report.Effects[timeEffect(kind, s)]++
 		}
@@ -110,7 +110,7 @@ func (c *Checker) Cover() {
 		}
 		for _, m := range b.Methods() {
 			optional := m.Name == Cancel || m.Name == Retry || rundebug.IsOptional(b, m)
-			if counts := report.Method(m.String()); counts.Error == "" && (m.Internal || optional && counts.Succeeded == 0) {
+			if counts := report.Method(m.String()); counts.Error == "" && (m.Internal || (optional && counts.Succeeded == 0)) {
 				delete(report.Methods, m.String())
 			}
 		}

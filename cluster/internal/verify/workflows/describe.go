@@ -49,7 +49,8 @@ func Headline(t *committed.Turn, before *consistency.ActorState) string {
 
 // Describe returns one line for each step that a turn has changed, and one if the run's round or status is new.
 func Describe(before, after *consistency.ActorState, t *messages.Turn) (lines []string) {
-	was, is := State(before).GetInfo(), State(after).GetInfo()
+	was := State(before).GetInfo()
+	is := State(after).GetInfo()
 	if is.GetRound() > max(1, was.GetRound()) {
 		lines = append(lines, fmt.Sprintf("begins round %d with %s", is.GetRound(), text(State(after).GetInput())))
 	}

@@ -58,7 +58,7 @@ func (r *run) checkItems(c *change) *violation {
 		}
 	}
 	for i, s := range r.steps {
-		if s.GetType() != Map || i < len(c.steps) && c.steps[i].GetStatus() != open {
+		if s.GetType() != Map || (i < len(c.steps) && c.steps[i].GetStatus() != open) {
 			continue
 		}
 		if v := r.checkMap(c, s); v != nil {
@@ -83,7 +83,9 @@ func (r *run) checkOutcome(c *change) *violation {
 	} else if i < 0 {
 		return nil
 	}
-	s, e, index := c.previous[i], r.effects[m.GetStepId()], m.GetIndex()
+	s := c.previous[i]
+	e := r.effects[m.GetStepId()]
+	index := m.GetIndex()
 	if index >= e.items.started || e.items.reported[index] {
 		return violated(guaranteeItems, "gets the end of item %d of step %q, which is not running", index, s.GetName())
 	}
@@ -106,7 +108,8 @@ func (r *run) checkOutcome(c *change) *violation {
 
 // itemStarted checks that items start in order, within the concurrency, and only until their map is told to stop.
 func (r *run) itemStarted(c *change, m *runpb.StartItem) *violation {
-	s, e := r.step(m.GetStepId()), r.effects[m.GetStepId()]
+	s := r.step(m.GetStepId())
+	e := r.effects[m.GetStepId()]
 	switch {
 	case s.GetType() != Map || s.GetMethod() != m.GetTask() || slices.ContainsFunc(c.steps, isStopping(s.GetId())):
 		return violated(guaranteeItems, "starts item %d of %s for the step %s", m.GetIndex(), m.GetTask(), schema.Text(s))
@@ -124,7 +127,8 @@ func (r *run) itemStarted(c *change, m *runpb.StartItem) *violation {
 
 // checkMap checks the row of a map that is new or was open.
 func (r *run) checkMap(c *change, s *runpb.Step) *violation {
-	e, items := r.effects[s.GetId()], s.GetItems()
+	e := r.effects[s.GetId()]
+	items := s.GetItems()
 	ended := e.items.ended
 	if s.GetStatus() != open {
 		ended = e.items.started // the others count as canceled
@@ -135,7 +139,7 @@ func (r *run) checkMap(c *change, s *runpb.Step) *violation {
 			s.GetName(), schema.Text(items), e.items.started, e.items.ended)
 	case s.GetStatus() == open && complete:
 		return violated(guaranteeInput, "has the ends of all items of step %q, and leaves it open", s.GetName())
-	case s.GetStatus() == done && (!complete || items.GetCanceled() > 0 || items.GetFailed() > 0 && !items.GetCollectErrors()),
+	case s.GetStatus() == done && (!complete || items.GetCanceled() > 0 || (items.GetFailed() > 0 && !items.GetCollectErrors())),
 		s.GetStatus() == failed && items.GetFailed() == 0:
 		return violated(guaranteeItems, "ends step %q as %s with the items %s", s.GetName(), s.GetStatus(), schema.Text(items))
 	case s.GetStatus() == open || !e.running:
@@ -157,7 +161,8 @@ func (c *change) stopsItems(s *runpb.Step) bool {
 
 // checkWorker checks that a worker starts one task for each item, and reports the outcome of each task.
 func checkWorker(c *change) *violation {
-	tasks, sends := c.Message.GetWorks(), c.Message.GetSends()
+	tasks := c.Message.GetWorks()
+	sends := c.Message.GetSends()
 	switch c.Method {
 	case StartItem:
 		m := decode(&runpb.StartItem{}, c.Payload())
@@ -178,7 +183,8 @@ func checkWorker(c *change) *violation {
 
 // reportsItem reports whether a send takes the end of a worker's task to its run.
 func reportsItem(c *change, send *messages.Send) bool {
-	m, w := decode(&runpb.ItemEnded{}, send.GetPayload()), c.before.GetWorker()
+	m := decode(&runpb.ItemEnded{}, send.GetPayload())
+	w := c.before.GetWorker()
 	if send.GetMethod() != ItemEnded || send.GetKey() != w.GetRun() || m.GetStepId() != w.GetStepId() ||
 		c.Task().GetLabel() != fmt.Sprintf("%s[%d]", w.GetStep(), m.GetIndex()) {
 		return false

@@ -16,7 +16,8 @@ func (r *run) checkSignals(c *change) *violation {
 	if len(signals) == 0 {
 		return nil
 	}
-	received, stored := r.received(c), queued(&r.stored, 0)
+	received := r.received(c)
+	stored := queued(&r.stored, 0)
 	if c.before.GetInfo().GetEnded() {
 		stored = receivable(&r.stored)
 	}

@@ -34,7 +34,8 @@ type answer struct {
 
 // answerOf returns the answer that a turn takes, or nil.
 func answerOf(t *committed.Turn) *answer {
-	switch s, end := t.Send(), t.Message.GetCause().GetWork(); {
+	s := t.Send()
+	switch end := t.Message.GetCause().GetWork(); {
 	case makesRoom(t):
 	case end != nil:
 		return &answer{t.Task().GetUid(), end.GetError() != nil, t.Payload()}
@@ -84,8 +85,9 @@ func (r *run) checkEffects(c *change) *violation {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.effects)) {
-		e, now := r.effects[id], r.step(id)
-		givenUp := now.GetStatus() == skipped || e.step.GetType() == Child && r.state.GetForced()
+		e := r.effects[id]
+		now := r.step(id)
+		givenUp := now.GetStatus() == skipped || (e.step.GetType() == Child && r.state.GetForced())
 		if e.running && !givenUp && (now == nil || r.state.GetInfo().GetEnded()) {
 			return violated(guaranteeStep, "ends its round while the %s of step %q is under way", e.step.GetType(), e.step.GetName())
 		}
@@ -95,7 +97,8 @@ func (r *run) checkEffects(c *change) *violation {
 
 // checkCanceledTasks takes the tasks that a turn stops or cancels.
 func (r *run) checkCanceledTasks(c *change) *violation {
-	stopped, dropped := c.Message.GetStoppedTasks(), c.Message.GetCanceledTasks()
+	stopped := c.Message.GetStoppedTasks()
+	dropped := c.Message.GetCanceledTasks()
 	if len(stopped)+len(dropped) == 0 {
 		return nil
 	}
@@ -104,10 +107,11 @@ func (r *run) checkCanceledTasks(c *change) *violation {
 		if e.step.GetType() != Task || !e.running {
 			continue
 		}
-		s, restored := r.step(id), e.task == 0 // the number of a restored task is unknown
-		e.stopped = e.stopped || slices.Contains(stopped, e.task) || restored && len(stopped) > 0 && s.GetCancelSent()
+		s := r.step(id)
+		restored := e.task == 0 // the number of a restored task is unknown
+		e.stopped = e.stopped || slices.Contains(stopped, e.task) || (restored && len(stopped) > 0 && s.GetCancelSent())
 		retried := slices.ContainsFunc(c.Message.GetWorks(), func(w *messages.Work) bool { return w.GetUid() == id })
-		if slices.Contains(dropped, e.task) || restored && len(dropped) > 0 && (retried || s.GetStatus() != open) {
+		if slices.Contains(dropped, e.task) || (restored && len(dropped) > 0 && (retried || s.GetStatus() != open)) {
 			e.running = false
 			if v := r.checkAbandoned(c, s); v != nil {
 				return v
@@ -122,7 +126,8 @@ func (r *run) sent(c *change, s *messages.Send) *violation {
 	switch {
 	case r.state.GetInfo() == nil: // the actor of a schedule is not a run
 	case s.GetReplyTo() != "":
-		target.Type, target.Method = Call, s.GetMethod()
+		target.Type = Call
+		target.Method = s.GetMethod()
 		return r.started(c, s.GetCorrelationId(), 0, target, s.GetPayload())
 	case s.GetMethod() == Launch:
 		target.Type = Child
@@ -134,7 +139,8 @@ func (r *run) sent(c *change, s *messages.Send) *violation {
 // started checks the start of a task, call or child. A step starts again only if it is a compensation
 // that has failed, a task that a client retries, or a child whose ID was taken. It then keeps its ID.
 func (r *run) started(c *change, id string, task uint64, target *runpb.Step, request []byte) *violation {
-	s, e := r.step(id), r.effects[id]
+	s := r.step(id)
+	e := r.effects[id]
 	switch {
 	case s == nil || !sameTarget(s, target) || !bytes.Equal(request, s.GetRequest().GetValue()):
 		return violated(guaranteeStep, "starts %s with the ID %q, which has the step %s", schema.Text(target), id, schema.Text(s))
@@ -177,7 +183,7 @@ func (r *run) checkSteps(c *change) *violation {
 			return violated(guaranteeStep, "has two steps with the name %q or its ID", s.GetName())
 		case before != nil && before != s && !follows(before, s):
 			return violated(guaranteeStep, "changes step %q: %v", before.GetName(), schema.Diff(before, s))
-		case !isExternal(s) || s.GetType() == Map || before != nil && before.GetStatus() != open:
+		case !isExternal(s) || s.GetType() == Map || (before != nil && before.GetStatus() != open):
 		default:
 			if v := r.checkExternal(c, s); v != nil {
 				return v
@@ -192,7 +198,7 @@ func (r *run) checkSteps(c *change) *violation {
 
 // isTwin reports whether two steps have one name or ID. The name of a compensation is not the function's.
 func isTwin(a, b *runpb.Step) bool {
-	return a.GetId() == b.GetId() || a.GetName() == b.GetName() && b.GetCompensates() == ""
+	return a.GetId() == b.GetId() || (a.GetName() == b.GetName() && b.GetCompensates() == "")
 }
 
 // follows reports whether a row of the journal may replace another.
@@ -207,20 +213,22 @@ func follows(before, after *runpb.Step) bool {
 // checkExternal checks a task, call or child that is new or was open: it stays open while its effect is
 // under way, and ends with the answer.
 func (r *run) checkExternal(c *change, s *runpb.Step) *violation {
-	e, a := r.effects[s.GetId()], c.answer
-	answered, running := a != nil && a.stepID == s.GetId(), e != nil && e.running
+	e := r.effects[s.GetId()]
+	a := c.answer
+	answered := a != nil && a.stepID == s.GetId()
+	running := e != nil && e.running
 	stoppedTask := s.GetType() == Task && s.GetCancelSent()
 	switch status := s.GetStatus(); {
-	case stoppedTask && status == open && running && (!e.stopped || !r.wakesBy(s.GetDueTime()) && r.state.GetInfo().GetParked() == nil):
+	case stoppedTask && status == open && running && (!e.stopped || (!r.wakesBy(s.GetDueTime()) && r.state.GetInfo().GetParked() == nil)):
 		return violated(guaranteeProgress, "waits for step %q to stop, but has not stopped its task, or has no timer for it", s.GetName())
 	case status == open && !s.GetCancelSent() && makesRoom(c.Turn) && c.Send().GetCorrelationId() == s.GetId() && !c.launches(s):
 		return violated(guaranteeInput, "learns that the ID of step %q is free, and does not start that child", s.GetName())
-	case status == open && (running || (e == nil || e.failed) && s.GetCompensates() != "" && s.GetDueTime() != nil):
+	case status == open && (running || ((e == nil || e.failed) && s.GetCompensates() != "" && s.GetDueTime() != nil)):
 	case status == open && answered:
 		return violated(guaranteeInput, "gets the end of step %q, and leaves it open", s.GetName())
 	case status == open:
 		return violated(guaranteeStep, "waits for step %q, whose %s is not under way", s.GetName(), s.GetType())
-	case status == done && (!answered || a.failed || s.GetFailure() == nil && !bytes.Equal(a.result, s.GetResult().GetValue())),
+	case status == done && (!answered || a.failed || (s.GetFailure() == nil && !bytes.Equal(a.result, s.GetResult().GetValue()))),
 		status == failed && (!answered || !a.failed):
 		return violated(guaranteeStep, "ends step %q as %s%s in %s, which brings no such answer",
 			s.GetName(), s.GetStatus(), outcome(s.GetResult(), s.GetFailure()), c.Method)

@@ -101,10 +101,12 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 			c.add("the result of "+name, was.Result.Descriptor(), task.Result.Descriptor())
 		}
 	}
-	if was, w := old.Hints().Workflow, now.Hints().Workflow; was != nil && w != nil {
+	was := old.Hints().Workflow
+	if w := now.Hints().Workflow; was != nil && w != nil {
 		c.add("the result of the workflow "+old.Kind(), was.Result.Descriptor(), w.Result.Descriptor())
 	}
-	before, after := buckets(old), buckets(now)
+	before := buckets(old)
+	after := buckets(now)
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		if after[name] != nil {
 			c.add("the bucket "+name, before[name], after[name])

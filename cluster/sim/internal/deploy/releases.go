@@ -73,7 +73,8 @@ func lacksText(release committed.Release) string { return fmt.Sprintf("the %s la
 // It then adds that to the reply.
 func (r *Rollout) Explain(c *messages.Call, reply *messages.Reply) bool {
 	q := c.GetQuestion()
-	find, list := cmp.Or(q.GetFind(), q.GetPage().GetFind()), cmp.Or(q.GetList(), q.GetPage().GetList())
+	find := cmp.Or(q.GetFind(), q.GetPage().GetFind())
+	list := cmp.Or(q.GetList(), q.GetPage().GetList())
 	if code := reply.GetCode(); code != messages.Code_CODE_NOT_FOUND && (find == nil || code != messages.Code_CODE_INVALID) {
 		return false
 	}
@@ -110,5 +111,5 @@ func refusedBy(release committed.Release, err error) bool {
 // Excuses reports whether a client must expect an error. Clients that need the new release come and go
 // with it, but those that need the previous one fail once the upgrade is complete.
 func (r *Rollout) Excuses(err error) bool {
-	return refusedBy(committed.PreviousRelease, err) || refusedBy(committed.NewRelease, err) && (!r.done || r.Plan != Upgrade)
+	return refusedBy(committed.PreviousRelease, err) || (refusedBy(committed.NewRelease, err) && (!r.done || r.Plan != Upgrade))
 }

@@ -161,7 +161,8 @@ func (r *Rollout) roll(p *virtual.Process, release committed.Release, nodes int)
 // install restarts a node with a release. A node that is down gets it when its fault ends.
 func (r *Rollout) install(p *virtual.Process, h *machine.Host, release committed.Release) {
 	r.installed[h] = release
-	kill, down := r.rng.IntN(killOneIn) == 0, virtual.Between(r.rng, 20*time.Millisecond, time.Second)
+	kill := r.rng.IntN(killOneIn) == 0
+	down := virtual.Between(r.rng, 20*time.Millisecond, time.Second)
 	if !h.Running() {
 		return
 	}

@@ -223,7 +223,8 @@ type books struct {
 }
 
 func (b *books) save(c scenario.Client) error {
-	i, amount := c.Rand().IntN(len(b.most)), 1+c.Rand().Int64N(100)
+	i := c.Rand().IntN(len(b.most))
+	amount := 1 + c.Rand().Int64N(100)
 	b.most[i] += amount
 	_, err := deposit.Call(c.Context(), c, fmt.Sprint("w", i), &pb.Goods{Quantity: amount})
 	if err == nil {

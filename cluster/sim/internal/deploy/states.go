@@ -66,7 +66,8 @@ func (c *stateCheck) check() {
 }
 
 func (c *stateCheck) take(t *committed.Turn) *finding {
-	b, to := c.log.BehaviorOf(t), other(t.Release())
+	b := c.log.BehaviorOf(t)
+	to := other(t.Release())
 	if b == nil {
 		return nil
 	}
@@ -84,7 +85,7 @@ func (c *stateCheck) take(t *committed.Turn) *finding {
 		return nil
 	case runlist.IsWorkflow(b) && runlist.IsWorkflow(next):
 		return c.takeRun(t, s, next)
-	case next.Version() < b.Version() || next.Version() == b.Version() && next.State() == b.State():
+	case next.Version() < b.Version() || (next.Version() == b.Version() && next.State() == b.State()):
 		return nil
 	default:
 		_, err := next.Activate(t.Actor, s.Stored(next), s)
@@ -102,12 +103,15 @@ func (c *stateCheck) take(t *committed.Turn) *finding {
 // takeRun finds a run that a release parks, or would park. The previous release may do that unless the
 // plan returns to it.
 func (c *stateCheck) takeRun(t *committed.Turn, s *actorState, next *actors.Behavior) *finding {
-	by, verb, info := t.Release(), "parks", workflows.State(&s.ActorState).GetInfo()
+	by := t.Release()
+	verb := "parks"
+	info := workflows.State(&s.ActorState).GetInfo()
 	parked := info.GetParked()
 	if parked == nil {
-		by, verb = other(by), "would park"
+		by = other(by)
+		verb = "would park"
 	}
-	if info == nil || info.GetEnded() || t.Restored() || !s.writers[other(by)] || by == committed.PreviousRelease && !c.plan.rollsBack() {
+	if info == nil || info.GetEnded() || t.Restored() || !s.writers[other(by)] || (by == committed.PreviousRelease && !c.plan.rollsBack()) {
 		return nil
 	}
 	if parked == nil {
@@ -116,7 +120,8 @@ func (c *stateCheck) takeRun(t *committed.Turn, s *actorState, next *actors.Beha
 			return nil
 		}
 	}
-	where, reason := "before its first step", parked.GetReason()
+	where := "before its first step"
+	reason := parked.GetReason()
 	if parked.GetStep() != "" {
 		where = fmt.Sprintf("at step %q", parked.GetStep())
 	}
@@ -142,7 +147,8 @@ func (c *stateCheck) replay(t *committed.Turn, s *consistency.ActorState, b *act
 
 // needsNew reports whether the previous release can't serve an actor.
 func (c *stateCheck) needsNew(id actors.ActorID) bool {
-	s, b := c.actors[id], c.log.BehaviorsOf(committed.PreviousRelease)[id.Kind]
+	s := c.actors[id]
+	b := c.log.BehaviorsOf(committed.PreviousRelease)[id.Kind]
 	switch {
 	case s == nil || !s.writers[committed.NewRelease]:
 		return false

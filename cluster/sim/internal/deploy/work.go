@@ -19,9 +19,10 @@ func needs(w committed.Work) []handler {
 	var later []string
 	switch {
 	case w.Send != nil:
-		list, later = []handler{
+		list = []handler{
 			{kind: w.Send.GetKind(), name: w.Send.GetMethod()},
-		}, []string{w.Send.GetReplyTo(), w.Send.GetIfRejected().GetMethod()}
+		}
+		later = []string{w.Send.GetReplyTo(), w.Send.GetIfRejected().GetMethod()}
 	case w.Task != nil:
 		list = []handler{{kind: own, name: w.Task.GetName(), task: true}}
 		later = []string{w.Task.GetDone(), w.Task.GetIfFailed().GetMethod(), w.Task.GetOnProgress()}
@@ -40,7 +41,8 @@ func needs(w committed.Work) []handler {
 
 // stranded reports whether the master that must run some work lacks a handler for it.
 func (r *Rollout) stranded(w committed.Work) bool {
-	release, handlers := r.masterRelease(w.Actor()), needs(w)
+	release := r.masterRelease(w.Actor())
+	handlers := needs(w)
 	if w.Send != nil {
 		handlers = handlers[:1] // the answer is another send
 	}
@@ -68,7 +70,7 @@ func (r *Rollout) checkWork() {
 
 func (r *Rollout) judge(w committed.Work, consequence string) {
 	from := w.By.Release()
-	if from == "" || isAnswer(w) || w.Timer != nil && (protocol.IsExpiry(w.Timer) || protocol.IsScheduleTimer(w.Timer.GetName())) {
+	if from == "" || isAnswer(w) || (w.Timer != nil && (protocol.IsExpiry(w.Timer) || protocol.IsScheduleTimer(w.Timer.GetName()))) {
 		return // the engine ends schedules, and an answer counts with its request
 	}
 	for _, h := range needs(w) {
@@ -101,7 +103,7 @@ func (r *Rollout) needsPrevious(w committed.Work, h handler) bool {
 	default:
 		// So does a node with a newer version, and a run waits for its code anyway.
 		own := w.By.Actor.Kind == h.kind && (w.Send == nil || w.Send.GetMethod() != h.name)
-		return !own || !runlist.IsWorkflow(b) && r.Log.BehaviorOf(w.By).Version() == b.Version()
+		return !own || (!runlist.IsWorkflow(b) && r.Log.BehaviorOf(w.By).Version() == b.Version())
 	}
 }
 

@@ -41,7 +41,8 @@ func New(cfg Config, fleet *machine.Fleet) *Injector {
 		var mean time.Duration
 		// The number of draws is constant, so that disabling one class does not change the
 		// others.
-		on, drawn := r.IntN(2) == 0, virtual.Between(r, c.often, c.seldom)
+		on := r.IntN(2) == 0
+		drawn := virtual.Between(r, c.often, c.seldom)
 		if cfg.Swarm && on {
 			mean = drawn
 		}

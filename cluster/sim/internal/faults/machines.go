@@ -43,7 +43,8 @@ func injectStall(f *Fault) (string, func()) {
 // setPointFault prepares a crash or a stall at a fault point. At points that are passed
 // often, it takes effect after a random number of passes.
 func (f *Fault) setPointFault(stall time.Duration) (string, func()) {
-	h, known := f.anyone(), slices.Sorted(maps.Keys(f.fleet.Points.Passed))
+	h := f.anyone()
+	known := slices.Sorted(maps.Keys(f.fleet.Points.Passed))
 	if h == nil || len(known) == 0 {
 		return "", nil
 	}
@@ -65,7 +66,8 @@ func (f *Fault) setPointFault(stall time.Duration) (string, func()) {
 
 // injectStepError makes some or all steps at one fault point of a node fail for a while.
 func injectStepError(f *Fault) (string, func()) {
-	h, known := f.anyone(), slices.Sorted(maps.Keys(f.fleet.Points.Fallible))
+	h := f.anyone()
+	known := slices.Sorted(maps.Keys(f.fleet.Points.Fallible))
 	if h == nil || len(known) == 0 {
 		return "", nil
 	}

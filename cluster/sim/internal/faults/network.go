@@ -101,7 +101,8 @@ func injectFlapping(f *Fault, order []int) (string, func()) {
 	if f.Rand.IntN(2) == 0 {
 		others = others[:1]
 	}
-	every, on := virtual.Between(f.Rand, 100*time.Millisecond, 2500*time.Millisecond), true
+	every := virtual.Between(f.Rand, 100*time.Millisecond, 2500*time.Millisecond)
+	on := true
 	open := f.cutAll(linksBetween(node, others))
 	cut := true
 	f.again(every, &on, func(int) {

@@ -68,7 +68,8 @@ func ReduceScript(steps []ScriptStep, fails func([]ScriptStep) bool) {
 	}
 	steps = of(omit(ids, func(ids []actors.ActorID) bool { return fails(of(ids)) }))
 	for before := len(steps) + 1; len(steps) < before; {
-		before, steps = len(steps), omit(steps, fails)
+		before = len(steps)
+		steps = omit(steps, fails)
 	}
 }
 

@@ -51,7 +51,8 @@ func (p *Process) End(report bool) bool {
 	}
 	p.death = &crashes.Death{AliveAt: p.aliveAt}
 	if report {
-		p.death.Cause, p.death.Label = "panic", p.labels[p.fleet.Scheduler.Current()]
+		p.death.Cause = "panic"
+		p.death.Label = p.labels[p.fleet.Scheduler.Current()]
 	}
 	for _, slot := range slices.Sorted(maps.Keys(p.slots)) {
 		if work := p.slots[slot]; work.ID != 0 {

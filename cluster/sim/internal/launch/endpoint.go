@@ -102,11 +102,13 @@ func (e *Endpoint) Serve(m *messages.OutboundEvent) error {
 }
 
 func (e *Endpoint) receive(m *messages.OutboundEvent) {
-	id, key := m.GetId(), m.GetEvent().GetKey()
+	id := m.GetId()
+	key := m.GetEvent().GetKey()
 	if m.GetEvent().GetType() == subscription.GapType {
 		if !e.gapIDs[id] {
 			e.Journal.Probe(ProbeGap)
-			e.gapIDs[id], e.gaps[subscription.PartitionOf(id)] = true, e.Scheduler.Now()
+			e.gapIDs[id] = true
+			e.gaps[subscription.PartitionOf(id)] = e.Scheduler.Now()
 		}
 		return
 	}
@@ -162,7 +164,7 @@ func (e *Endpoint) eventsFrom(partition uint64, at *messages.EventPosition) []*c
 // mayHaveExpired reports whether the run's limits allow that. No run reaches the default limits.
 func (e *Endpoint) mayHaveExpired(event *committed.Event) bool {
 	limits := &e.Limits
-	return limits.EventTTL > 0 || limits.EventsKept > 0 && len(e.eventsFrom(event.By.Partition, event.Position)) > limits.EventsKept
+	return limits.EventTTL > 0 || (limits.EventsKept > 0 && len(e.eventsFrom(event.By.Partition, event.Position)) > limits.EventsKept)
 }
 
 // CheckComplete checks that each event has arrived, or has expired before a gap event.
@@ -209,8 +211,9 @@ func (e *Endpoint) Pending() string {
 		return e.mirrorDifference()
 	}
 	for p := uint64(1); p <= uint64(e.Partitions); p++ {
-		c, events := e.Cursor(p), e.Log.Events(p)
-		if len(c.GetQueues()) > 0 || len(events) > 0 && committed.ComparePositions(c.GetAfter(), events[len(events)-1].Position) < 0 {
+		c := e.Cursor(p)
+		events := e.Log.Events(p)
+		if len(c.GetQueues()) > 0 || (len(events) > 0 && committed.ComparePositions(c.GetAfter(), events[len(events)-1].Position) < 0) {
 			return fmt.Sprintf("partition %d is at %v, with %d queues", p, c.GetAfter(), len(c.GetQueues()))
 		}
 	}

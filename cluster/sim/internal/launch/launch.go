@@ -111,8 +111,10 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 	if len(cfg.Zones) > 0 {
 		self.Zone, self.MasterZones = cfg.Zones[h.Index%len(cfg.Zones)], cfg.MasterZones
 	}
-	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
-	tasks, guard := &Tasks{fleet: s.fleet, h: h, l: l}, s.startProcess(h, l)
+	h.Self = self
+	h.ClusterID = who.Identity().GetClusterId()
+	tasks := &Tasks{fleet: s.fleet, h: h, l: l}
+	guard := s.startProcess(h, l)
 	return node.Start(node.Config{
 		System: h.NewSystem(l), Loop: l.Loops[0], GroupLoops: l.Loops[1:],
 		Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,

@@ -124,7 +124,8 @@ func (e *Endpoint) checkChange(m *mirror, c *messages.Change) {
 	for _, t := range e.Log.Turns()[actors.ActorID{Kind: e.Kind, Key: c.GetKey()}] {
 		switch changes := t.Message.GetState() != nil || len(t.Message.GetBuckets()) > 0; {
 		case t.Message.GetErasure() != nil && t.Index >= c.GetIndex():
-			found, skipped = found || t.Index == c.GetIndex(), 0 // it removes the earlier changes
+			found = found || t.Index == c.GetIndex()
+			skipped = 0 // it removes the earlier changes
 		case changes && t.Index == c.GetIndex():
 			found = true
 		case changes && m.index != 0 && m.index < t.Index && t.Index < c.GetIndex():

@@ -80,7 +80,9 @@ func (h *Host) RestoreDisk(c *DiskCopy) {
 	h.Crash("disk replaced by an older copy")
 	h.Disk.Replace(c.engine)
 	c.engine = nil
-	h.Restored, h.restoredAt, h.Resumed = c.life == 0 || c.life != h.lives, h.env.Scheduler.Now(), false
+	h.Restored = c.life == 0 || c.life != h.lives
+	h.restoredAt = h.env.Scheduler.Now()
+	h.Resumed = false
 	h.env.Ring.DiskLost()
 	h.env.Journal.Log("node %d has its disk from %v again", h.Index, c.At)
 }
@@ -114,7 +116,8 @@ func (h *Host) setAside(old *node.OldCopyError) {
 	}
 	h.Crash(fmt.Sprintf("it stopped itself: %v", old))
 	h.Disk.Replace(nil)
-	h.ID, h.Restored = h.env.newNodeID(), false
+	h.ID = h.env.newNodeID()
+	h.Restored = false
 	h.env.Ring.DiskLost()
 	h.restartLater()
 }
@@ -133,7 +136,8 @@ func (h *Host) Corrupt(partition uint64) {
 	if err := h.Disk.Engine().Commit([]*rows.Write{write}, true); err != nil {
 		h.env.Journal.Violate("rows on disk are valid", "node %d: %v", h.Index, err)
 	}
-	h.corrupted[partition], h.env.Ring.Moving = h.env.Ring.Held(h.Store, partition), true
+	h.corrupted[partition] = h.env.Ring.Held(h.Store, partition)
+	h.env.Ring.Moving = true
 	h.env.Journal.Log("the replica of partition %d on node %d is corrupted", partition, h.Index)
 }
 

@@ -42,7 +42,8 @@ func (h *Host) Identities(l *Life) (node.Identities, error) {
 	}
 	id.Name = h.Name
 	id.Boot++
-	h.ID, h.Store = id.GetNodeId(), id.GetStoreId()
+	h.ID = id.GetNodeId()
+	h.Store = id.GetStoreId()
 	value, err = proto.MarshalOptions{Deterministic: true}.Marshal(id)
 	if err != nil {
 		return nil, fmt.Errorf("encode the node's identity: %w", err)

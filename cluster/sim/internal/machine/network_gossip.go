@@ -71,7 +71,7 @@ func (g *Gossip) later(at int) {
 func (g *Gossip) look(at, about int) {
 	s := &g.seen[at][about]
 	other := g.net.nodes[about]
-	reached := at == about || g.path(at, about) && g.net.scheduler.Now() >= g.lies[at]
+	reached := at == about || (g.path(at, about) && g.net.scheduler.Now() >= g.lies[at])
 	switch {
 	case reached:
 		s.lost = -1

@@ -101,7 +101,8 @@ func (h *Host) stallFor(d time.Duration) {
 	if h.Paused {
 		return
 	}
-	h.stalledUntil, h.stalledOutput = max(h.env.Scheduler.Now()+int64(d), h.busyUntil), 0
+	h.stalledUntil = max(h.env.Scheduler.Now()+int64(d), h.busyUntil)
+	h.stalledOutput = 0
 	h.Pause()
 	boot := h.Boot
 	h.env.Scheduler.After(d, func() {

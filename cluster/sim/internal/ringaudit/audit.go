@@ -113,7 +113,10 @@ func (r *Audit) Held(store string, partition uint64) uint64 {
 }
 
 // DiskLost records that a disk was lost or replaced by an older copy.
-func (r *Audit) DiskLost() { r.Moving, r.diskLostAt = true, r.cfg.Scheduler.Now() }
+func (r *Audit) DiskLost() {
+	r.Moving = true
+	r.diskLostAt = r.cfg.Scheduler.Now()
+}
 
 func (r *Audit) machines() []Machine {
 	list := make([]Machine, len(r.sources))

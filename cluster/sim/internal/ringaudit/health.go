@@ -66,13 +66,14 @@ func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 			r.compareRemovable(h, *other)
 		}
 	}
-	if v.GetCanLose() < 1 || r.diskLostAt != 0 && r.cfg.Scheduler.Now()-r.diskLostAt < int64(HealthAge) {
+	if v.GetCanLose() < 1 || (r.diskLostAt != 0 && r.cfg.Scheduler.Now()-r.diskLostAt < int64(HealthAge)) {
 		return
 	}
 	r.cfg.Journal.Probe(ProbeCanLose)
 	all := r.machines()
 	for _, a := range r.table.GetAssignments() {
-		group, holders := r.groupOf(a), r.holders(all, a.GetPartition())
+		group := r.groupOf(a)
+		holders := r.holders(all, a.GetPartition())
 		for _, lost := range append(holders, all[0]) { // the loss of any other machine changes nothing
 			for _, half := range [][]uint64{group.voters, group.outgoing} {
 				gone := func(id uint64) bool { return !r.onDisk(holders, a.GetPartition(), id, lost) }

@@ -36,7 +36,8 @@ func (r *Audit) hold(h Machine, row *messages.ReplicaRow) {
 			r.cfg.Journal.Violate("a node has one replica of a partition", "node %d has partition %d in the groups %d and %d",
 				h.Index, p, r.groupOn[at], group)
 		}
-		r.held[at], r.groupOn[at] = row.GetReplicaId(), group
+		r.held[at] = row.GetReplicaId()
+		r.groupOn[at] = group
 	}
 }
 
@@ -87,7 +88,8 @@ func (r *Audit) compareOrigin(h Machine, group uint64, applied *messages.Applied
 // Otherwise a majority of disks might lack their rows.
 func (r *Audit) checkSkipped(h Machine, at groupOnDisk, applied *messages.AppliedRow, w *rows.Write) {
 	for _, s := range applied.GetSplits() {
-		moved, key := groupOnDisk{h.Store, s.GetFirst()}, rows.MetaKey(s.GetFirst(), rows.MetaReplica)
+		moved := groupOnDisk{h.Store, s.GetFirst()}
+		key := rows.MetaKey(s.GetFirst(), rows.MetaReplica)
 		if r.held[moved] != 0 && r.groupOn[moved] == at.partition &&
 			r.logged[loggedSplit{r.held[at], at.partition, s.GetIndex(), s.GetTerm()}] &&
 			!slices.ContainsFunc(w.Ops, func(op rows.Op) bool { return bytes.Equal(op.Key, key) }) {

@@ -41,7 +41,9 @@ func readFrames(b []byte, visit func(raftMessage)) error {
 	for len(r.b) > 0 && !r.bad {
 		m := raftMessage{partition: r.number(), kind: r.octet()}
 		flags := r.octet()
-		m.from, m.to, m.term = r.number(), r.number(), r.number()
+		m.from = r.number()
+		m.to = r.number()
+		m.term = r.number()
 		for range 3 { // the term of the log, its index, the commit
 			r.number()
 		}

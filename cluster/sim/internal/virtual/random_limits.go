@@ -57,15 +57,19 @@ func drawMore(r *rand.Rand, l *replica.Limits, c *coordinator.Limits) {
 	l.ActivationBytes = maybeSmall(r, 8<<10, 64<<10)
 	l.StoredReplyBytes = maybeSmall(r, 64, 256)
 	l.Watches = maybeSmall(r, 1, 4)
-	l.ScanRows, l.ScanBytes = maybeSmall(r, 4, 60), maybeSmall(r, 200, 8000)
+	l.ScanRows = maybeSmall(r, 4, 60)
+	l.ScanBytes = maybeSmall(r, 200, 8000)
 	l.AnswerBytes = maybeSmall(r, 100, 2000)
 	l.Readers = maybeSmall(r, 1, 3)
 	l.SnapshotRate = maybeSmall(r, 50_000, 1<<20)
-	l.SnapshotsSent, l.SnapshotsReceived = maybeSmall(r, 1, 4), maybeSmall(r, 1, 3)
-	l.SnapshotRepeatTicks, l.SnapshotStallTicks = maybeSmall[uint64](r, 4, 30), maybeSmall[uint64](r, 40, 100)
+	l.SnapshotsSent = maybeSmall(r, 1, 4)
+	l.SnapshotsReceived = maybeSmall(r, 1, 3)
+	l.SnapshotRepeatTicks = maybeSmall[uint64](r, 4, 30)
+	l.SnapshotStallTicks = maybeSmall[uint64](r, 40, 100)
 	l.SnapshotAwayTicks = maybeSmall[uint64](r, 40, 200)
 	l.SnapshotLogBytes = maybeSmall(r, 4000, 100_000)
-	l.PanicsBeforeBackoff, l.PoisonAfter = maybeSmall(r, 1, 5), maybeSmall(r, 1, 5)
+	l.PanicsBeforeBackoff = maybeSmall(r, 1, 5)
+	l.PoisonAfter = maybeSmall(r, 1, 5)
 	c.MaxHeldBytes = maybeSmall(r, 200, 8000)
 	l.SnapshotBulkPieces = maybeSmall(r, 1, 16)
 }
@@ -73,7 +77,8 @@ func drawMore(r *rand.Rand, l *replica.Limits, c *coordinator.Limits) {
 // DrawMemoryLimits adds limits that are far below those of any node. They can make correct programs too slow for the end of
 // a run, so only workloads that are written for them get them.
 func DrawMemoryLimits(r *rand.Rand, l *replica.Limits) {
-	l.SessionBytes, l.SendBytes = maybeSmall(r, 1, 16<<10), maybeSmall(r, 1, 16<<10)
+	l.SessionBytes = maybeSmall(r, 1, 16<<10)
+	l.SendBytes = maybeSmall(r, 1, 16<<10)
 	l.WaitingTaskBytes = maybeSmall(r, 1, 1000)
 }
 

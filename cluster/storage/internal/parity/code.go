@@ -45,7 +45,8 @@ func (e *encoder) Write(p []byte) (int, error) {
 			continue
 		}
 		take := min(len(p), sectorBytes-len(e.partial))
-		e.partial, p = append(e.partial, p[:take]...), p[take:]
+		e.partial = append(e.partial, p[:take]...)
+		p = p[take:]
 		if len(e.partial) == sectorBytes {
 			e.add(e.partial)
 			e.partial = e.partial[:0]
@@ -98,7 +99,8 @@ func restore(table io.ReaderAt, length int64, file []byte) map[int64][]byte {
 		return bits.OnesCount32(checksum(sector)^sum) == 1 || CorrectBit(sector, sum)
 	}
 	restored, lost := map[int64][]byte{}, map[int64][]byte{}
-	chunk, sector := make([]byte, chunkBytes), make([]byte, sectorBytes)
+	chunk := make([]byte, chunkBytes)
+	sector := make([]byte, sectorBytes)
 	for index := range sectors {
 		if index%groups == 0 {
 			readPadded(table, chunk, index*sectorBytes)

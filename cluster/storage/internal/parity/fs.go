@@ -65,7 +65,7 @@ func (p *FS) enabled() bool { return p.host.Writable() && (p.found.Load() || p.h
 // Create implements vfs.FS.
 func (p *FS) Create(path string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := p.FS.Create(path, category)
-	if err != nil || !isTable(path) && category != Ingested || !p.enabled() {
+	if err != nil || (!isTable(path) && category != Ingested) || !p.enabled() {
 		return f, err
 	}
 	return &writer{File: f, fs: p, path: path}, nil
@@ -210,7 +210,8 @@ func (p *FS) endsIntact(path string) bool {
 		return false
 	}
 	defer f.Close()
-	footer, at := make([]byte, footerBytes), p.size(path)-footerBytes
+	footer := make([]byte, footerBytes)
+	at := p.size(path) - footerBytes
 	if at < 0 {
 		return false
 	}
@@ -240,7 +241,7 @@ type verified struct {
 // itself, but then spend a fraction of a second on its error message.
 func (f verified) ReadAt(b []byte, offset int64) (int, error) {
 	n, err := f.File.ReadAt(b, offset)
-	if errors.Is(err, io.EOF) || err == nil && offset+int64(n) != f.size && !blockIntact(b) {
+	if errors.Is(err, io.EOF) || (err == nil && offset+int64(n) != f.size && !blockIntact(b)) {
 		return n, fmt.Errorf("the block at byte %d is damaged or cut off: %w", offset, pebble.ErrCorruption)
 	}
 	return n, err

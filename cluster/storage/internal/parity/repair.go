@@ -98,7 +98,8 @@ func (p *FS) repair(table string) {
 	if _, known := p.sizes[table]; !known || !p.host.Writable() {
 		return // a table that Pebble has deleted must not come back
 	}
-	file, size := p.readParity(table), p.size(table)
+	file := p.readParity(table)
+	size := p.size(table)
 	length, ok := tableLength(file)
 	if !ok {
 		length = size

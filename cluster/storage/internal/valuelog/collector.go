@@ -207,7 +207,9 @@ func (c *Collector) empty(ctx context.Context, f *file, discard bool) (outcome, 
 			return lacksRoom, nil
 		}
 		left, moveErr := c.move(references[:n], discard)
-		keep, err, references = keep || left, errors.Join(moveErr, ctx.Err()), references[n:]
+		keep = keep || left
+		err = errors.Join(moveErr, ctx.Err())
+		references = references[n:]
 	}
 	if err != nil || keep {
 		return hasDamage, err
@@ -249,7 +251,8 @@ func (c *Collector) move(references []reference, discard bool) (left bool, err e
 		v, err := c.read(r)
 		if damage, ok := errors.AsType[*DamageError](err); ok {
 			v.lost = v.lost || discard
-			left, err = left || !v.lost, c.host.Damaged(r.key, damage)
+			left = left || !v.lost
+			err = c.host.Damaged(r.key, damage)
 		}
 		if err != nil {
 			return false, err
@@ -322,7 +325,8 @@ func (c *Collector) read(r reference) (v movedValue, err error) {
 		}
 		p, err := decodePointer(stored)
 		if err == nil && p.file == r.file {
-			v.stored, v.lost = string(stored), p.lost()
+			v.stored = string(stored)
+			v.lost = p.lost()
 			v.value, err = c.log.Read(stored, nil)
 		}
 		return err

@@ -128,7 +128,7 @@ func (c *Collector) Evacuate(ctx context.Context) (emptied []string, err error) 
 	s := &c.log.files
 	for _, f := range s.inUse() {
 		size := f.size.Load()
-		if info, err := s.fs.Stat(s.path(f.number)); errors.Is(err, fs.ErrNotExist) || err == nil && uint64(info.Size()) < size {
+		if info, err := s.fs.Stat(s.path(f.number)); errors.Is(err, fs.ErrNotExist) || (err == nil && uint64(info.Size()) < size) {
 			f.incomplete.Store(true)
 		}
 		if !f.incomplete.Load() {

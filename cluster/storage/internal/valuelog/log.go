@@ -34,7 +34,8 @@ func Open(db *pebble.DB, fsys vfs.FS, dir string) (*Log, error) {
 	}
 	for _, name := range names {
 		if number, ok := fileNumber(name); ok && l.files.byNumber[number] == nil {
-			l.orphans, l.files.newest = append(l.orphans, number), max(l.files.newest, number)
+			l.orphans = append(l.orphans, number)
+			l.files.newest = max(l.files.newest, number)
 		}
 	}
 	return l, nil
@@ -50,11 +51,13 @@ func (l *Log) load(key, row []byte) error {
 	if len(key) != len(rowKey(rowFile, 0)) || len(row) != len(l.fileRow(0)) {
 		return errors.Join(errMalformed, pebble.ErrCorruption)
 	}
-	number, length := binary.BigEndian.Uint64(key[2:]), binary.BigEndian.Uint64(row)
+	number := binary.BigEndian.Uint64(key[2:])
+	length := binary.BigEndian.Uint64(row)
 	l.mark = mark(row[8:])
 	f, err := l.files.add(number)
 	if errors.Is(err, fs.ErrNotExist) {
-		f, err = l.files.addMissing(number), nil
+		f = l.files.addMissing(number)
+		err = nil
 	}
 	if err == nil && f.size.Load() < length {
 		f.incomplete.Store(true)

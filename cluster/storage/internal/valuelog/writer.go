@@ -99,7 +99,7 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	large, required := uint64(0), false
 	for _, write := range writes {
 		for i := range write.Ops {
-			if op := &write.Ops[i]; op.Splice != nil && op.Splice.Source != nil || op.Kind == rows.Lose {
+			if op := &write.Ops[i]; (op.Splice != nil && op.Splice.Source != nil) || op.Kind == rows.Lose {
 				required = true
 			} else {
 				large += largeSize(op)
@@ -147,7 +147,8 @@ func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows
 				return nil, 0, err
 			}
 			if size := largeSize(&ops[i]); size > 0 {
-				large, appended = append(large, &ops[i]), appended+size
+				large = append(large, &ops[i])
+				appended += size
 			}
 		}
 	}
@@ -241,7 +242,8 @@ func (w *Writer) write(parts ...[]byte) (target span, err error) {
 		if err != nil {
 			return target, err
 		}
-		w.end, w.limit = 0, max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())
+		w.end = 0
+		w.limit = max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())
 		w.output = io.NewOffsetWriter(w.handle, 0)
 		w.buffer.Reset(w.output)
 	}
@@ -258,10 +260,12 @@ func (w *Writer) write(parts ...[]byte) (target span, err error) {
 
 // point replaces a value with a pointer, and notes the reference.
 func (w *Writer) point(op *rows.Op, p pointer) {
-	op.Value, op.Splice = p.encode(&w.log.mark), nil
+	op.Value = p.encode(&w.log.mark)
+	op.Splice = nil
 	i := slices.IndexFunc(w.lists, func(l list) bool { return l.file == p.file })
 	if i < 0 {
-		i, w.lists = len(w.lists), append(w.lists, list{file: p.file})
+		i = len(w.lists)
+		w.lists = append(w.lists, list{file: p.file})
 	}
 	l, r := &w.lists[i], reference{op.Key, p.span}
 	l.references = r.appendTo(l.references)

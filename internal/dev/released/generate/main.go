@@ -185,9 +185,11 @@ func (w *writer) members(params, name string, named *types.Named) {
 		instance, _ := types.Instantiate(nil, named, args, false) // fails only if it validates
 		named, _ = instance.(*types.Named)
 	}
-	receiver, methods := "*"+name, types.NewMethodSet(types.NewPointer(named))
+	receiver := "*" + name
+	methods := types.NewMethodSet(types.NewPointer(named))
 	if types.IsInterface(named) {
-		receiver, methods = name, types.NewMethodSet(named)
+		receiver = name
+		methods = types.NewMethodSet(named)
 	}
 	fmt.Fprintf(&w.body, "func _%s(v %s) {\n", params, receiver)
 	if s, ok := named.Underlying().(*types.Struct); ok {
@@ -249,7 +251,7 @@ func writable(t types.Type, seen map[types.Type]bool) bool {
 		return true
 	}
 	named := func(o *types.TypeName, args *types.TypeList) bool {
-		visible := o.Pkg() == nil || o.Exported() && !hidden(o.Pkg().Path())
+		visible := o.Pkg() == nil || (o.Exported() && !hidden(o.Pkg().Path()))
 		return visible && all(args.Len(), args.At)
 	}
 	switch t := t.(type) {

@@ -83,7 +83,8 @@ func travel(r *workflow.Run, in object) (object, error) {
 	one := &counterpb.AddRequest{Delta: 1}
 	workflow.Call(r, "count the trip",
 		counter.Add, "trips", one, workflow.UndoCall(counter.Add, "trips", &counterpb.AddRequest{Delta: -1})).Get()
-	flight, hotel := fields("flight", "LIS-OSL", "ms", 180), fields("hotel", "Fjord View", "ms", 60, "failures", 2)
+	flight := fields("flight", "LIS-OSL", "ms", 180)
+	hotel := fields("hotel", "Fjord View", "ms", 60, "failures", 2)
 	err := workflow.All(r, workflow.Task(r, "flight", book, flight, workflow.UndoTask(release, flight)),
 		workflow.Task(r, "hotel", book, hotel, workflow.UndoTask(release, hotel)))
 	if err != nil {
@@ -112,7 +113,8 @@ func travel(r *workflow.Run, in object) (object, error) {
 
 // provide is another system. The request says how long it takes, and how it fails.
 func provide(ctx context.Context, m object) (object, error) {
-	task, f := actors.RunningTask(ctx), m.GetFields()
+	task := actors.RunningTask(ctx)
+	f := m.GetFields()
 	wait, stop := context.WithTimeout(ctx, time.Duration(f["ms"].GetNumberValue())*time.Millisecond)
 	defer stop()
 	<-wait.Done()

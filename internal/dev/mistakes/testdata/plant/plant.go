@@ -43,11 +43,12 @@ func On[S, Req, Rep proto.Message](c actors.Command[Req, Rep], handle func(*acto
 	mistake, here := strings.CutSuffix(Selected, ": "+c.String())
 	onlySetsTimer := c.String() == "order.Postpone"
 	return actors.On(c, func(tx *actors.Tx[S], m Req) (Rep, error) {
-		before, last := proto.Clone(tx.State), kept[tx.Actor()]
+		before := proto.Clone(tx.State)
+		last := kept[tx.Actor()]
 		kept[tx.Actor()] = tx.State
 		reply, err := handle(tx, m)
 		switch {
-		case !here || err != nil || proto.Equal(before, tx.State) && !onlySetsTimer:
+		case !here || err != nil || (proto.Equal(before, tx.State) && !onlySetsTimer):
 		case mistake == "kept pointer" && last != nil:
 			stamp(last, uint64(tx.Now().UnixNano()))
 		default:

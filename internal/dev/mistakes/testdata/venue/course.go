@@ -21,7 +21,7 @@ func Courses() []*actors.Behavior {
 }
 
 func addSeats(tx *actors.Tx[*pb.Course], m *pb.Seats) (*pb.None, error) {
-	if m.Count < 1 || m.Count > 500-tx.State.Seats && !plant.Is("overflow: course.AddSeats") {
+	if m.Count < 1 || (m.Count > 500-tx.State.Seats && !plant.Is("overflow: course.AddSeats")) {
 		return nil, actors.Reject("invalid", "bad number of seats")
 	}
 	tx.State.Seats += m.Count

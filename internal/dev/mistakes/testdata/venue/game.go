@@ -36,7 +36,8 @@ func join(tx *actors.Tx[*pb.Match], m *pb.Person) (*pb.Ticket, error) {
 		return nil, actors.Reject("joined", "already joined")
 	}
 	secret := tx.Rand().Uint64()
-	g.Players, g.Secrets = append(g.Players, m.Name), append(g.Secrets, secret)
+	g.Players = append(g.Players, m.Name)
+	g.Secrets = append(g.Secrets, secret)
 	return &pb.Ticket{Token: secret}, nil
 }
 

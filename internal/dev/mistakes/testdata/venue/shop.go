@@ -42,10 +42,10 @@ func Shop() []*actors.Behavior {
 }
 
 func supply(tx *actors.Tx[*pb.Ware], m *pb.Supply) (*pb.None, error) {
-	if m.Quantity < 1 || m.Quantity > 1e6 && !plant.Is("overflow: ware.Supply") {
+	if m.Quantity < 1 || (m.Quantity > 1e6 && !plant.Is("overflow: ware.Supply")) {
 		return nil, actors.Reject("invalid", "bad quantity")
 	}
-	if m.Price < 50 || m.Price > 1e6 && !plant.Is("overflow: ware.Hold") {
+	if m.Price < 50 || (m.Price > 1e6 && !plant.Is("overflow: ware.Hold")) {
 		return nil, actors.Reject("invalid", "bad price")
 	}
 	tx.State.Supplied += m.Quantity
