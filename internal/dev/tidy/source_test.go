@@ -161,6 +161,31 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nvar _ = errtext.Panicked.In(p.GetReason())"},
 	},
 	{
+		"precedence", precedenceProblems,
+		snippet{path: "x_test.go", text: "package x\nvar _ = a || b && c"},
+		snippet{path: "x.go", text: "package x\nvar _ = a || (b && c)"},
+	},
+	{
+		"precedence", precedenceProblems,
+		snippet{path: "x_test.go", text: "package x\nvar _ = a && b || c"},
+		snippet{path: "x.go", text: "package x\nvar _ = a && (b || c)"},
+	},
+	{
+		"assignment", assignmentProblems,
+		snippet{path: "x_test.go", text: "package x\nfunc f() { a, b = nil, append(b, 1) }"},
+		snippet{path: "x.go", text: "package x\nfunc f() { a, b = g(); a, b = b, a }"},
+	},
+	{
+		"assignment", assignmentProblems,
+		snippet{path: "x_test.go", text: "package x\nfunc f() { if a, b := 1, len(g()); a < b {} }"},
+		snippet{path: "x.go", text: "package x\nfunc f() { a, b := []byte(s), int64(len(s)) }"},
+	},
+	{
+		"assignment", assignmentProblems,
+		snippet{path: "x_test.go", text: "package x\nvar a, b = 1, T{x: g()}"},
+		snippet{path: "x.go", text: "package x\nvar a, b = 1, func() { g() }"},
+	},
+	{
 		"format", formatProblems,
 		snippet{path: "x.go", text: "package x\n\nvar x  = 1\n"},
 		snippet{path: "x.go", text: "package x\n\nvar x = 1\n"},

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"go/types"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -40,6 +42,74 @@ func headerProblems(s *testkit.File) []string {
 		return true
 	})
 	return problems
+}
+
+// precedenceProblems finds && inside || without parentheses. Readers must not have to recall which binds more tightly.
+func precedenceProblems(s *testkit.File) []string {
+	if !handwritten(s) {
+		return nil
+	}
+	is := func(n ast.Node, op token.Token) bool {
+		e, ok := n.(*ast.BinaryExpr)
+		return ok && e.Op == op
+	}
+	var problems []string
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		if e, ok := n.(*ast.BinaryExpr); ok && e.Op == token.LOR && (is(e.X, token.LAND) || is(e.Y, token.LAND)) {
+			problems = append(problems, fmt.Sprintf("%s:%d has && inside ||: add parentheses", s.Path, s.Line(e.OpPos)))
+		}
+		return true
+	})
+	return problems
+}
+
+// assignmentProblems finds calls among the values of an assignment or declaration of several values. Such a line hides
+// an effect among the others, and Go does not say whether it reads a variable before or after the call.
+func assignmentProblems(s *testkit.File) []string {
+	if !handwritten(s) {
+		return nil
+	}
+	var problems []string
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		var values []ast.Expr
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			values = n.Rhs
+		case *ast.ValueSpec:
+			values = n.Values
+		}
+		if len(values) > 1 && slices.ContainsFunc(values, hasCall) {
+			problems = append(problems, fmt.Sprintf("%s:%d has a call among several values: give it its own line", s.Path, s.Line(n.Pos())))
+		}
+		return true
+	})
+	return problems
+}
+
+// hasCall reports whether evaluating an expression calls something.
+func hasCall(e ast.Expr) (found bool) {
+	ast.Inspect(e, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok && !onlyComputes(call.Fun) {
+			found = true
+		}
+		_, isFunction := n.(*ast.FuncLit)
+		return !isFunction
+	})
+	return found
+}
+
+// onlyComputes accepts len, cap, min, max, and the conversions that can be told from calls without knowing the types.
+func onlyComputes(fun ast.Expr) bool {
+	switch fun := ast.Unparen(fun).(type) {
+	case *ast.Ident:
+		_, isType := types.Universe.Lookup(fun.Name).(*types.TypeName)
+		return isType || slices.Contains([]string{"len", "cap", "min", "max"}, fun.Name)
+	case *ast.SelectorExpr:
+		return types.ExprString(fun) == "time.Duration"
+	case *ast.ArrayType, *ast.MapType, *ast.ChanType, *ast.FuncType, *ast.InterfaceType, *ast.StarExpr:
+		return true
+	}
+	return false
 }
 
 // lineProblems finds long lines. It skips raw strings of several lines, because a line break would change them.
