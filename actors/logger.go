@@ -15,7 +15,7 @@ func (t *turn) Logger() *slog.Logger {
 	return t.activation.turnLogger()
 }
 
-// Logger is [Tx.Logger] for a query. A live query logs each time it runs.
+// Logger is [Tx.Logger] for a query. A live query logs each time it runs. In [OnActivate], the logger is silent.
 func (v View[S]) Logger() *slog.Logger {
 	if v.read == nil || v.read.ended {
 		panic("actors: View.Logger was called outside a handler; in tests, use actorstest")
@@ -32,6 +32,9 @@ func (a *Activation) turnLogger() *slog.Logger {
 		return silentLogger
 	}
 	if a.logger == nil {
+		if a.method == nil { // in a hook
+			return a.host.Logger.With("actor", a.id.String())
+		}
 		attributes := []any{"actor", a.id.String(), "method", a.method.Name}
 		if id := a.host.Request.Trace.GetTraceId(); len(id) > 0 {
 			attributes = append(attributes, "trace_id", hex.EncodeToString(id))

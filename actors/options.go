@@ -131,6 +131,7 @@ func (a *Activation) hook(f func(a *Activation)) {
 	if f == nil || a.running {
 		return // after a panic the state is neither the old one nor a new one
 	}
+	a.method = nil
 	defer func() { a.hookPanic = recover() }() // see OnActivate
 	f(a)
 }
