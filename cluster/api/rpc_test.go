@@ -115,7 +115,7 @@ func TestReflectionStreamsAreLimited(t *testing.T) {
 	first, _ := open()
 	for i := 1; i <= limit; i++ {
 		stream, err := open()
-		defer stream.Close()
+		t.Cleanup(func() { _, _ = stream.Close() })
 		if refused := connect.CodeOf(err) == connect.CodeResourceExhausted; refused != (i == limit) {
 			t.Fatalf("with %d open streams: %v", i, err)
 		}

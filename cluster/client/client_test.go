@@ -398,7 +398,7 @@ func TestFailureWithAnIdempotencyKey(t *testing.T) {
 	w.nodes[0].on(func(*messages.Call) *messages.Reply {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: "the handler is broken"}
 	})
-	_, err := counter.Add.Call(within(t, 20*time.Second), c, "a", &pb.AddRequest{}, actors.IdempotencyKey("order-7"))
+	_, err := counter.Add.Call(within(t, 20*time.Second), c, "a", &pb.AddRequest{}, actors.Idempotent("order-7"))
 	const want = "an earlier call with the same idempotency key may still take effect; last answer: the handler is broken"
 	if actors.CodeOf(err) != actors.CodeOutcomeUnknown || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an unknown outcome with %q", err, want)

@@ -91,7 +91,7 @@ func echo(u *use) error {
 
 // fail makes one attempt. With an idempotency key, the Go client reports a failure as an unknown outcome.
 func fail(u *use) error {
-	_, err := app.Echo.Call(u.ctx, u.workload.client, u.account(), &pb.Job{Refuse: true}, actors.IdempotencyKey(u.id))
+	_, err := app.Echo.Call(u.ctx, u.workload.client, u.account(), &pb.Job{Refuse: true}, actors.Idempotent(u.id))
 	if !transient(err) {
 		return fmt.Errorf("got the error %w, want an unknown outcome", err)
 	}
@@ -307,7 +307,7 @@ func runOrder(u *use, job *pb.Job) error {
 	}
 	u.acknowledge()
 	err = u.retry(func(ctx context.Context) error {
-		_, err := app.Approve.Call(ctx, c, u.id, &pb.Job{}, actors.IdempotencyKey(u.id+"approve"))
+		_, err := app.Approve.Call(ctx, c, u.id, &pb.Job{}, actors.Idempotent(u.id+"approve"))
 		return err
 	})
 	if err != nil {

@@ -114,7 +114,7 @@ func (l *life) approveOrders(c *client.Client) (open []actors.ActorID, err error
 			return nil, err
 		}
 		open = append(open, actors.ActorID{Kind: app.Order.Kind(), Key: run.Id})
-		_, _ = app.Approve.Call(l.ctx, c, run.Id, &pb.Job{}, actors.IdempotencyKey(run.Id+"approve")) // the run may have ended
+		_, _ = app.Approve.Call(l.ctx, c, run.Id, &pb.Job{}, actors.Idempotent(run.Id+"approve")) // the run may have ended
 	}
 	for run, err := range app.Shipment.List(l.ctx, c, openRuns) {
 		if err != nil {

@@ -153,7 +153,7 @@ func (l *life) close() {
 func (l *life) recordState() {
 	commands := []string{"status", "failing", "tasks", "subscription list -o wide", "workflow list", "backup schedule show", "events"}
 	for _, command := range commands {
-		l.attempt(context.Background(), strings.Fields(command)...) //nolint:usetesting // the test's context has ended
+		l.attempt(context.Background(), strings.Fields(command)...) // the test's context has ended
 	}
 }
 

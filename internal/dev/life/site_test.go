@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -134,9 +135,7 @@ func (s *site) request(ctx context.Context, method, address, path string, header
 	if err != nil {
 		return nil, err
 	}
-	for name, values := range header {
-		request.Header[name] = values
-	}
+	maps.Copy(request.Header, header)
 	request.Header.Set("Content-Type", "application/json")
 	transport := &http.Transport{TLSClientConfig: s.adminTLS(), DisableKeepAlives: true}
 	response, err := (&http.Client{Transport: transport, Timeout: attemptTimeout}).Do(request)

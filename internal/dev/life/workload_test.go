@@ -275,7 +275,7 @@ func transient(err error) bool {
 func (u *use) call(command app.Command, key string, job *pb.Job) (*actors.Receipt, error) {
 	receipt := &actors.Receipt{}
 	return receipt, u.retry(func(ctx context.Context) error {
-		_, err := command.Call(ctx, u.workload.client, key, job, actors.IdempotencyKey(u.id+command.Name()), actors.WithReceipt(receipt))
+		_, err := command.Call(ctx, u.workload.client, key, job, actors.Idempotent(u.id+command.Name()), actors.WithReceipt(receipt))
 		return err
 	})
 }

@@ -102,7 +102,7 @@ func itemsOf(in *pb.Job) []*pb.Job {
 func runSettle(ctx context.Context, m *pb.Job) (*pb.Job, error) {
 	task := actors.RunningTask(ctx)
 	payment := &pb.Job{Id: m.Id, Amount: m.Amount, Accounts: m.Accounts[1:]}
-	return Settle.Call(ctx, task.Client, m.Accounts[0], payment, actors.IdempotencyKey(task.ID))
+	return Settle.Call(ctx, task.Client, m.Accounts[0], payment, actors.Idempotent(task.ID))
 }
 
 func runQuote(ctx context.Context, m *pb.Job) (*pb.Job, error) {
