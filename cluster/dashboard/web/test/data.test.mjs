@@ -1,7 +1,7 @@
 // Tests the screens of actors, groups, subscriptions and backups with three real nodes.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -132,6 +132,7 @@ test("backups: from no schedule to a good backup, and to a failure with its caus
   const page = await visit(t, "/backups");
   await page.getByRole("heading", { name: "No backups are scheduled" }).waitFor();
   const location = join(nodes.dir, "backups");
+  symlinkSync(mkdtempSync(location), location);
   command("backup", "schedule", "set", location, "--every", "24h", "--keep", "5");
   await page.getByText("every day").waitFor();
   await page.getByRole("row", { name: /verified/ }).waitFor();
@@ -139,8 +140,9 @@ test("backups: from no schedule to a good backup, and to a failure with its caus
   nodes.command("backup", "verify", restore.split(" ")[2]);
   assert.deepEqual(await violations(page), []);
 
-  rmSync(location, { recursive: true });
-  writeFileSync(location, "not a directory");
+  // The nodes keep writing there, so one rename replaces the link.
+  writeFileSync(`${location}.new`, "not a directory");
+  renameSync(`${location}.new`, location);
   await page.getByRole("button", { name: "Back up now" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Back up" }).click();
   await page.locator("section", { has: page.getByRole("heading", { name: "Recent failures" }) }).getByText(/directory/).first().waitFor();
