@@ -49,7 +49,7 @@ func (l *life) startArchive() {
 	l.insist("backup", "schedule", "set", l.archive.location, "--recipients-file", key+".pub",
 		"--every", "2m", "--keep", "4", "--log-every", "1s")
 	l.awaitRecoveryPoint(time.Now())
-	l.must(os.RemoveAll(previous))
+	l.await("the end of all writes to the previous location", func() error { return os.RemoveAll(previous) })
 }
 
 // awaitRecoveryPoint waits until status says that the archive reaches a time, and returns how far it reaches.
