@@ -61,7 +61,8 @@ func purses() []*actors.Behavior {
 	}
 }
 
-// pay starts callers, and returns the number of their payments and a function that stops them.
+// pay starts callers, and returns the number of their payments and a function that stops them. It lets their last
+// calls end, because a canceled payment could commit between two exports.
 func (s *invoiceShop) pay() (paid *atomic.Int64, stop func()) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	paid, callers := &atomic.Int64{}, &sync.WaitGroup{}
@@ -75,9 +76,11 @@ func (s *invoiceShop) pay() (paid *atomic.Int64, stop func()) {
 					command = billOrder
 				}
 				to := wrapperspb.String(fmt.Sprint((from + 1 + rand.IntN(purseCount-1)) % purseCount))
-				if _, err := command.Call(ctx, c, fmt.Sprint(from), to); err == nil {
+				patient, release := context.WithTimeout(s.t.Context(), time.Minute)
+				if _, err := command.Call(patient, c, fmt.Sprint(from), to); err == nil {
 					paid.Add(1)
 				}
+				release()
 			}
 		})
 	}
