@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -80,7 +81,7 @@ func TestEventsOfTableAndRoute(t *testing.T) {
 // TestListenerSeesOutage kills two of three nodes. The third reports every partition as
 // unavailable, and as available after a restart, even though its listener blocks.
 func TestListenerSeesOutage(t *testing.T) {
-	defer noLeaks(t)()
+	defer testkit.NoLeaks(t)()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	defer cancel()
 	type change struct {

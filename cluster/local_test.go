@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
@@ -66,7 +67,7 @@ func TestNodesWithSeveralLoopsSurviveLossOfEach(t *testing.T) {
 }
 
 func surviveLossOfEach(t *testing.T, cfg Config) {
-	defer noLeaks(t)()
+	defer testkit.NoLeaks(t)()
 	l := startLocal(t, 3, cfg)
 	if diff := cmp.Diff([]string{"n1", "n2", "n3"}, l.Names()); diff != "" {
 		t.Errorf("names (-want +got):\n%s", diff)

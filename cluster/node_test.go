@@ -17,12 +17,12 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/google/go-cmp/cmp"
-	"go.uber.org/goleak"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // testConfig is a node on free ports that logs warnings to the test's log.
@@ -42,17 +42,6 @@ func (l testLog) Write(p []byte) (int, error) {
 		l.t.Logf("%s", bytes.TrimSpace(p))
 	}
 	return len(p), nil
-}
-
-// noLeaks returns a check that no goroutine was left behind since.
-func noLeaks(t *testing.T) func() {
-	t.Helper()
-	before := goleak.IgnoreCurrent()
-	return func() {
-		t.Helper()
-		// memberlist's last probe ends with its interval.
-		goleak.VerifyNone(t, before, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probe"))
-	}
 }
 
 func startNode(t testing.TB, cfg Config) *Node {
@@ -105,7 +94,7 @@ func mustCall(t testing.TB, n *Node, key, method, body string) map[string]any {
 }
 
 func TestOneNodeIsACluster(t *testing.T) {
-	defer noLeaks(t)()
+	defer testkit.NoLeaks(t)()
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	mustCall(t, n, "page", "Add", `{"delta":40}`)
@@ -179,7 +168,7 @@ func TestStartNamesWhatIsInUse(t *testing.T) {
 		{"kind given twice", func(c *Config) { c.Behaviors = append(c.Behaviors, counter.Behavior()) }, "counter"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			defer noLeaks(t)()
+			defer testkit.NoLeaks(t)()
 			cfg := testConfig(t)
 			test.change(&cfg)
 			n, err := Start(t.Context(), cfg)

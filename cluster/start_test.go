@@ -7,12 +7,13 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // Each config fails at another step of the start. The ports are free again afterwards.
 func TestFailedStartClosesEverything(t *testing.T) {
-	defer noLeaks(t)()
+	defer testkit.NoLeaks(t)()
 	first, release, err := machine.ClaimPorts(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -155,7 +156,7 @@ func settledMasters(n *Node) bool {
 // One request is one trace: from the client over two nodes, and through a send, a timer and a
 // task.
 func TestTraceOfARequest(t *testing.T) {
-	defer noLeaks(t)()
+	defer testkit.NoLeaks(t)()
 	traces := receiveTraces(t)
 	done := make(chan string, 3)
 	defer traces.server.Close()

@@ -12,12 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { testkit.MainWithoutLeaks(m) }
 
 // policy is a policy with the file that it reads.
 type policy struct {

@@ -7,15 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // deadline limits every wait in these tests, with a large margin.
 const deadline = 30 * time.Second
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { testkit.MainWithoutLeaks(m) }
 
 // testNode is one node on loopback.
 type testNode struct {

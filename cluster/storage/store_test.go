@@ -11,9 +11,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/google/go-cmp/cmp"
-	"go.uber.org/goleak"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -80,7 +80,7 @@ func readRows(t testing.TB, s interface {
 }
 
 func TestWritesSurviveReopen(t *testing.T) {
-	defer goleak.VerifyNone(t, goleak.IgnoreCurrent()) // Pebble leaves goroutines behind when Open fails
+	defer testkit.NoLeaks(t)() // Pebble leaves goroutines behind when Open fails
 	dir := t.TempDir() + "/a/b"
 	s := open(t, Config{Dir: dir})
 	for _, ops := range [][]rows.Op{

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"go.uber.org/goleak"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
@@ -19,7 +18,7 @@ import (
 // deadline limits every wait in these tests, with a large margin.
 const deadline = 20 * time.Second
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { testkit.MainWithoutLeaks(m) }
 
 func testTypes() []proto.Message {
 	return []proto.Message{&messages.Call{}, &messages.Reply{}, &messages.RaftBatch{}, &messages.SnapshotChunk{}}

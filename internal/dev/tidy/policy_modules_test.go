@@ -287,8 +287,8 @@ var dependencies = []dependency{
 	},
 	{
 		"go.uber.org/goleak",
-		[]string{},
-		[]string{"cluster", "cluster/...", "cmd"},
+		[]string{"internal/dev/testkit"},
+		nil,
 		"finds leaked goroutines in tests with real sockets",
 	},
 	{

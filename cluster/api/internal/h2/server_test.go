@@ -18,10 +18,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"go.uber.org/goleak"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { testkit.MainWithoutLeaks(m) }
 
 var patient = Config{
 	Logger: slog.New(slog.DiscardHandler), HeaderBytes: 64 << 10,
