@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // TestPointInTimeRecovery runs bank transfers through kills, splits, moves and an outage of the store, and destroys
@@ -20,7 +21,7 @@ func TestPointInTimeRecovery(t *testing.T) {
 	}
 	program := filepath.Join(t.TempDir(), "ringmaster")
 	key := filepath.Join(t.TempDir(), "key")
-	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
 	store := s3test.Start(t)
 	location := store.Location("bank")
 	c := startBackingUp(t, program, program)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const (
@@ -30,7 +31,7 @@ func TestScheduledBackups(t *testing.T) {
 		t.Skip("it takes minutes: make long, or set LONG=1")
 	}
 	program := filepath.Join(t.TempDir(), "ringmaster")
-	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
 	t.Run("disaster", func(t *testing.T) { backupDisaster(t, program) })
 	t.Run("directories that are not shared", func(t *testing.T) { backupToOwnDisks(t, program) })
 }

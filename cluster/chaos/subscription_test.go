@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/room"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 func TestSubscriptionSurvivesKills(t *testing.T) {
@@ -17,7 +18,7 @@ func TestSubscriptionSurvivesKills(t *testing.T) {
 	}
 	dir := t.TempDir()
 	program := filepath.Join(dir, "ringmaster")
-	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
 	p, err := StartProcesses(t.Context(), ProcessConfig{Program: program, Dir: dir, Nodes: 3, Partitions: 6})
 	t.Cleanup(func() { _ = p.Close() })
 	if err != nil {

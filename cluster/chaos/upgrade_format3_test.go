@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // This file has the data that format 3 added: value files, waiting tasks and open runs of workflows.
@@ -82,7 +84,7 @@ func (u *upgrading) awaitRun(path, what string, holds func(runStatus) bool) (r r
 
 func (u *upgrading) startRun(path, input, step string) {
 	u.t.Helper()
-	execute(u.t, "", u.p.cfg.Program, "workflow", "start", path, input, "--addr", u.p.Addresses()[0], "--timeout", "2m")
+	testkit.Execute(u.t, "", u.p.cfg.Program, "workflow", "start", path, input, "--addr", u.p.Addresses()[0], "--timeout", "2m")
 	u.awaitRun(path, "to wait for "+step, func(r runStatus) bool { return len(r.Waiting) > 0 && r.Waiting[0].Name == step })
 }
 
@@ -110,7 +112,7 @@ func (u *upgrading) decide(id string) {
 // holdTask pauses all tasks, and starts a run whose first task then waits.
 func (u *upgrading) holdTask(id string) {
 	u.t.Helper()
-	execute(u.t, "", u.p.cfg.Program, "pause", "tasks", "--addr", u.p.Addresses()[0], "--timeout", "2m")
+	testkit.Execute(u.t, "", u.p.cfg.Program, "pause", "tasks", "--addr", u.p.Addresses()[0], "--timeout", "2m")
 	u.tasksPaused = true
 	u.startRun("steps/"+id, fmt.Sprint(runSteps), "step 1")
 }
@@ -121,7 +123,7 @@ func (u *upgrading) releaseTask(id string) {
 	if r := u.awaitRun("steps/"+id, "to answer", func(runStatus) bool { return true }); r.Status != "running" {
 		u.t.Errorf("steps/%s is %s, although tasks are paused", id, r.Status)
 	}
-	execute(u.t, "", u.p.cfg.Program, "resume", "--addr", u.p.Addresses()[0], "--timeout", "2m")
+	testkit.Execute(u.t, "", u.p.cfg.Program, "resume", "--addr", u.p.Addresses()[0], "--timeout", "2m")
 	u.tasksPaused = false
 	u.wantResult("steps/"+id, fmt.Sprint(runSteps))
 }

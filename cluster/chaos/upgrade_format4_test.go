@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // This file has the data that format 4 added: prepared transactions, archives, feeds, maps and parity files.
@@ -32,13 +33,11 @@ type format4 struct {
 }
 
 // upgradeFormat4 lets each program finish the work that the other has begun.
-func upgradeFormat4(t *testing.T, source string) {
-	if err := os.CopyFS(filepath.Join(source, "format4"), os.DirFS("testdata/format4")); err != nil {
-		t.Fatal(err)
-	}
-	older := buildRelease(t, source, "./format4")
+func upgradeFormat4(t *testing.T, release testkit.Release) {
+	const folder = "cluster/chaos/testdata/format4"
+	older := release.Build(t, folder, folder)
 	newer := filepath.Join(t.TempDir(), "newer")
-	execute(t, "", "go", "build", "-o", newer, "./testdata/format4")
+	testkit.Execute(t, "", "go", "build", "-o", newer, "./testdata/format4")
 	u := startFormat4(t, older)
 	u.openMap("upgraded")
 	u.openMap("finalized")
@@ -105,7 +104,7 @@ func (u *format4) require(err error) {
 // run runs a command of the program that was started last.
 func (u *format4) run(args ...string) {
 	u.t.Helper()
-	execute(u.t, u.dir, u.p.cfg.Program, append(args, "--addr", u.p.Addresses()[0], "--timeout", "2m")...)
+	testkit.Execute(u.t, u.dir, u.p.cfg.Program, append(args, "--addr", u.p.Addresses()[0], "--timeout", "2m")...)
 }
 
 func (u *format4) awaitNodes() {

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
@@ -29,16 +31,16 @@ func TestUpgrade(t *testing.T) {
 		t.Skip("it builds releases from the history of the repository: make upgrade")
 	}
 	newer := filepath.Join(t.TempDir(), "newer")
-	execute(t, filepath.Join("..", ".."), "go", "build", "-o", newer, "./cmd/ringmaster")
+	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", newer, "./cmd/ringmaster")
 	if *upgradeProgram != "" {
 		upgradeCluster(t, *upgradeProgram, newer)
 		return
 	}
 	for commit := range strings.FieldsSeq(*upgradeFrom) {
 		t.Run(commit, func(t *testing.T) {
-			source := unpackRelease(t, commit)
-			if level := upgradeCluster(t, buildRelease(t, source, "./cmd/ringmaster"), newer); level >= transactionsLevel {
-				upgradeFormat4(t, source)
+			release := testkit.OpenRelease(t, commit)
+			if level := upgradeCluster(t, release.Build(t, "cmd/ringmaster"), newer); level >= transactionsLevel {
+				upgradeFormat4(t, release)
 			}
 		})
 	}
@@ -130,38 +132,6 @@ func upgradeCluster(t *testing.T, older, newer string) uint32 {
 		u.check()
 	}
 	return level
-}
-
-func execute(t *testing.T, dir, program string, args ...string) {
-	t.Helper()
-	c := exec.CommandContext(t.Context(), program, args...)
-	c.Dir = dir
-	if text, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, text)
-	}
-}
-
-// unpackRelease returns a directory with the source of a commit.
-func unpackRelease(t *testing.T, commit string) string {
-	t.Helper()
-	known := exec.CommandContext(t.Context(), "git", "cat-file", "-e", commit+"^{commit}")
-	if err := known.Run(); err != nil {
-		t.Skipf("the history here lacks the release %s, as a shallow clone's does: %v", commit, err)
-	}
-	source := t.TempDir()
-	packed := filepath.Join(t.TempDir(), "source.tar")
-	execute(t, filepath.Join("..", ".."), "git", "archive", "-o", packed, commit)
-	execute(t, source, "tar", "-xf", packed)
-	return source
-}
-
-// buildRelease builds a main package in the source of a release.
-func buildRelease(t *testing.T, source, pkg string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "older")
-	// The build cache never has the packages of this directory, and they compile faster without optimizations.
-	execute(t, source, "go", "build", "-gcflags=./...=-N -l -dwarf=false", "-o", program, pkg)
-	return program
 }
 
 const (

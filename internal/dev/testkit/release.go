@@ -1,0 +1,97 @@
+package testkit
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// This file builds programs with the source of earlier releases.
+
+// Execute runs a program in dir, and returns its output. The test fails if the program does.
+func Execute(t testing.TB, dir, program string, args ...string) string {
+	t.Helper()
+	c := exec.CommandContext(t.Context(), program, args...)
+	c.Dir = dir
+	text, err := c.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, text)
+	}
+	return strings.TrimSpace(string(text))
+}
+
+// A Release is the source of a commit. Its directory is always the same, because that is part of the key in Go's build cache.
+type Release struct {
+	checkout, dir string
+}
+
+// OpenRelease unpacks a commit into the user's cache, unless it is there. A shallow clone lacks the commit.
+func OpenRelease(t testing.TB, commit string) Release {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := Release{checkout: Execute(t, "", "git", "rev-parse", "--show-toplevel")}
+	commit = Execute(t, "", "git", "rev-parse", "--verify", commit+"^{commit}")
+	r.dir = filepath.Join(cache, "ringmaster-releases", commit)
+	if _, err := os.Stat(r.dir); err == nil {
+		return r
+	}
+	packed := filepath.Join(t.TempDir(), "source.tar")
+	Execute(t, r.checkout, "git", "archive", "-o", packed, commit)
+	if err := os.MkdirAll(filepath.Dir(r.dir), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(r.dir), "partial-") //nolint:usetesting // a rename must stay in its file system
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = os.RemoveAll(partial) }() // it remains if another test was faster
+	Execute(t, partial, "tar", "-xf", packed)
+	if err := os.Rename(partial, r.dir); err != nil && !errors.Is(err, fs.ErrExist) {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// Build returns the program of a main package. The current folders replace those of the release. All
+// paths are relative to the project's directory.
+func (r Release) Build(t testing.TB, pkg string, current ...string) string {
+	t.Helper()
+	replace := map[string]string{}
+	for _, folder := range current {
+		for _, name := range filesIn(r.dir, folder) {
+			replace[filepath.Join(r.dir, name)] = ""
+		}
+		for _, name := range filesIn(r.checkout, folder) {
+			replace[filepath.Join(r.dir, name)] = filepath.Join(r.checkout, name)
+		}
+	}
+	out := t.TempDir()
+	overlay := filepath.Join(out, "overlay.json")
+	text, _ := json.Marshal(map[string]any{"Replace": replace}) // it has only strings
+	if err := os.WriteFile(overlay, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(out, "older")
+	// A release compiles faster without optimizations.
+	Execute(t, r.dir, "go", "build", "-overlay", overlay, "-gcflags=./...=-N -l -dwarf=false", "-o", program, "./"+pkg)
+	return program
+}
+
+// filesIn returns the files in and below a folder of root, relative to root. The folder may be missing.
+func filesIn(root, folder string) (names []string) {
+	_ = fs.WalkDir(os.DirFS(root), folder, func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			names = append(names, name)
+		}
+		return err
+	})
+	return names
+}
