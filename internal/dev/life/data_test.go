@@ -34,7 +34,7 @@ func (l *life) undo() {
 
 	var selected []*operation
 	l.ledger.each(func(o *operation) {
-		if o.feature == "transaction" && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
+		if o.feature == transactionFeature && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
 			selected = append(selected, o)
 			for _, e := range o.effects {
 				e.least = 0
@@ -68,24 +68,17 @@ func summaryOf(o outcome) (summary repairSummary, err error) {
 
 // findAll returns all effects in the cluster.
 func (l *life) findAll() map[place]finding {
-	exports := map[string]table{}
-	for _, kind := range []string{app.Accounts, app.Profiles} {
-		l.await("an export", func() (err error) {
-			exports[kind], err = l.export(kind)
-			return err
-		})
-	}
-	found, err := findings(exports)
+	found, err := findings(l.exportAll(app.Accounts, app.Profiles))
 	l.must(law("whole", err))
 	return found
 }
 
 // people returns the operations that have enrolled somebody who still exists, the oldest first.
 func (l *life) people() (people []*operation) {
-	l.alongside("personal data", enroll)
-	l.alongside("personal data", enroll)
+	l.alongside(personalFeature, enroll)
+	l.alongside(personalFeature, enroll)
 	l.ledger.each(func(o *operation) {
-		if o.feature == "personal data" && !o.exposed && !o.ended.IsZero() && len(o.effects) > 0 && o.effects[0].least > 0 {
+		if o.feature == personalFeature && !o.exposed && !o.ended.IsZero() && len(o.effects) > 0 && o.effects[0].least > 0 {
 			people = append(people, o)
 		}
 	})
@@ -178,7 +171,6 @@ func (l *life) importExport() {
 // erase erases the person who has been through the most actions, and the newest one.
 func (l *life) erase() {
 	people := l.people()
-	l.secrets = nil
 	for _, o := range []*operation{people[0], people[len(people)-1]} {
 		secret := secretOf(o.id)
 		profile := o.effects[0]
@@ -191,9 +183,7 @@ func (l *life) erase() {
 		l.secrets = append(l.secrets, secret)
 	}
 	l.run("erasures", "--wait")
-	for _, secret := range l.secrets {
-		if files, _ := l.filesWith(secret); len(files) > 0 {
-			l.t.Fatalf("erased: the erasure is reported as complete, but %s is in %q", secret, files)
-		}
+	if files, _ := l.filesWith(l.secrets...); len(files) > 0 {
+		l.t.Fatalf("erased: the erasure is reported as complete, but one of %q is in %q", l.secrets, files)
 	}
 }

@@ -30,19 +30,26 @@ const (
 	seldom    = 1500 * time.Millisecond
 )
 
+// Actions and laws select the operations of these features.
+const (
+	transactionFeature = "transaction"
+	timerFeature       = "timer"
+	personalFeature    = "personal data"
+)
+
 var features = []feature{
 	{"command", often, deposit},
 	{"command over HTTP", regularly, depositOverHTTP},
 	{"large reply", seldom, echo},
 	{"failing command", regularly, fail},
-	{"transaction", often, pay},
+	{transactionFeature, often, pay},
 	{"rejected transaction", regularly, payAndRefuse},
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
 	{"send with a reply", often, transfer},
 	{"rejected send", regularly, transferAndRefuse},
 	{"send to changing code", regularly, post},
-	{"timer", regularly, remind},
+	{timerFeature, regularly, remind},
 	{"schedule", seldom, awaitTick},
 	{"task", regularly, charge},
 	{"expiry", regularly, visit},
@@ -53,7 +60,7 @@ var features = []feature{
 	{"index", regularly, lookUp},
 	{"workflow", regularly, completeOrder},
 	{"compensation", seldom, failOrder},
-	{"personal data", seldom, enroll},
+	{personalFeature, seldom, enroll},
 	{"erasure by a handler", 10 * seldom, forget},
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
 	"github.com/ringmaster/ringmaster/internal/dev/remains"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // checkLaws ends the workload, and checks what must hold after any action.
@@ -32,13 +34,7 @@ func (l *life) checkLaws() {
 	defer c.Close()
 	l.awaitRest(c)
 
-	exports := map[string]table{}
-	for _, kind := range copiedKinds {
-		l.await("an export", func() (err error) {
-			exports[kind], err = l.export(kind)
-			return err
-		})
-	}
+	exports := l.exportAll(copiedKinds...)
 	found, err := findings(exports)
 	l.must(errors.Join(law("once", l.ledger.once(found)), law("whole", errors.Join(err, l.ledger.whole(found)))))
 	l.ledger.settle(found)
@@ -48,6 +44,17 @@ func (l *life) checkLaws() {
 	l.heal()
 	l.deleteOldData(c, exports)
 	l.await("flat", l.checkLevels)
+}
+
+func (l *life) exportAll(kinds ...string) map[string]table {
+	exports := map[string]table{}
+	for _, kind := range kinds {
+		l.await("an export", func() (err error) {
+			exports[kind], err = l.export(kind)
+			return err
+		})
+	}
+	return exports
 }
 
 func law(name string, err error) error {
@@ -109,24 +116,20 @@ func (l *life) awaitRest(c *client.Client) {
 
 // approveOrders signals each open order, and returns the open runs of all workflows.
 func (l *life) approveOrders(c *client.Client) (open []actors.ActorID, err error) {
-	for run, err := range app.Order.List(l.ctx, c, openRuns) {
-		if err != nil {
-			return nil, err
+	for kind, runs := range map[string]iter.Seq2[*runpb.Info, error]{
+		app.Order.Kind():      app.Order.List(l.ctx, c, openRuns),
+		app.Shipment.Kind():   app.Shipment.List(l.ctx, c, openRuns),
+		app.Onboarding.Kind(): app.Onboarding.List(l.ctx, c, openRuns),
+	} {
+		for run, err := range runs {
+			if err != nil {
+				return nil, err
+			}
+			open = append(open, actors.ActorID{Kind: kind, Key: run.Id})
+			if kind == app.Order.Kind() {
+				_, _ = app.Approve.Call(l.ctx, c, run.Id, &pb.Job{}, actors.Idempotent(run.Id+"approve")) // the run may have ended
+			}
 		}
-		open = append(open, actors.ActorID{Kind: app.Order.Kind(), Key: run.Id})
-		_, _ = app.Approve.Call(l.ctx, c, run.Id, &pb.Job{}, actors.Idempotent(run.Id+"approve")) // the run may have ended
-	}
-	for run, err := range app.Shipment.List(l.ctx, c, openRuns) {
-		if err != nil {
-			return nil, err
-		}
-		open = append(open, actors.ActorID{Kind: app.Shipment.Kind(), Key: run.Id})
-	}
-	for run, err := range app.Onboarding.List(l.ctx, c, openRuns) {
-		if err != nil {
-			return nil, err
-		}
-		open = append(open, actors.ActorID{Kind: app.Onboarding.Kind(), Key: run.Id})
 	}
 	return open, nil
 }
@@ -135,7 +138,7 @@ func (l *life) approveOrders(c *client.Client) (open []actors.ActorID, err error
 func (l *life) pendingTimers(c *client.Client) (count int, err error) {
 	var accounts []actors.ActorID
 	l.ledger.each(func(o *operation) {
-		if o.feature == "timer" && len(o.effects) > 0 && (o.ended.IsZero() || o.exposed) {
+		if o.feature == timerFeature && len(o.effects) > 0 && (o.ended.IsZero() || o.exposed) {
 			accounts = append(accounts, o.effects[0].actor)
 		}
 	})
@@ -164,23 +167,22 @@ func (l *life) checkEvents() error {
 
 // checkErased searches the files of all nodes and the newest backup. The mirrors equal the exports, which the ledger has checked.
 func (l *life) checkErased() error {
-	for _, secret := range l.secrets {
-		files, err := l.filesWith(secret)
-		copies, copiesErr := remains.Find(nil, l.site.path(checkBackup), secret)
-		files = append(files, copies...)
-		if len(files) > 0 {
-			return fmt.Errorf("%s is in %q", secret, files)
-		}
-		if err := errors.Join(err, copiesErr); err != nil {
-			return err
-		}
+	if len(l.secrets) == 0 {
+		return nil
 	}
-	return nil
+	files, err := l.filesWith(l.secrets...)
+	copies, copiesErr := remains.Find(nil, l.site.path(checkBackup), l.secrets...)
+	files = append(files, copies...)
+	if len(files) > 0 {
+		return fmt.Errorf("one of %q is in %q", l.secrets, files)
+	}
+	return errors.Join(err, copiesErr)
 }
 
-func (l *life) filesWith(secret string) (files []string, err error) {
+// filesWith returns the nodes' files that have one of the secrets.
+func (l *life) filesWith(secrets ...string) (files []string, err error) {
 	for _, node := range l.site.members {
-		found, findErr := remains.Find(nil, l.site.dataOf(node), secret)
+		found, findErr := remains.Find(nil, l.site.dataOf(node), secrets...)
 		files = append(files, found...)
 		err = errors.Join(err, findErr)
 	}

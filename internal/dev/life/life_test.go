@@ -49,7 +49,7 @@ type life struct {
 	mirrors map[string]*mirror
 	// endpoints has the URL of each subscription.
 	endpoints map[string]string
-	// secrets are the most recently erased texts.
+	// secrets are all erased texts.
 	secrets []string
 
 	coverage *coverage

@@ -20,12 +20,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Find returns the paths of the files in and below dir that have a marker, sorted. Nothing may write
+// Find returns the paths of the files in and below dir that have one of the markers, sorted. Nothing may write
 // tables there meanwhile. A nil fsys is the real file system.
-func Find(fsys vfs.FS, dir, marker string) (paths []string, err error) {
+func Find(fsys vfs.FS, dir string, markers ...string) (paths []string, err error) {
 	if fsys == nil {
 		fsys = vfs.Default
 	}
+	m := markerSet(markers)
 	names, err := fsys.List(dir)
 	slices.Sort(names)
 	for _, name := range names {
@@ -35,12 +36,12 @@ func Find(fsys vfs.FS, dir, marker string) (paths []string, err error) {
 		switch {
 		case failed != nil:
 		case info.IsDir():
-			found, failed = Find(fsys, path, marker)
-		case strings.Contains(name, marker):
+			found, failed = Find(fsys, path, markers...)
+		case m.in([]byte(name)):
 			found = []string{path}
 		default:
 			var has bool
-			has, failed = fileHas(fsys, path, []byte(marker))
+			has, failed = fileHas(fsys, path, m)
 			if has {
 				found = []string{path}
 			}
@@ -53,23 +54,30 @@ func Find(fsys vfs.FS, dir, marker string) (paths []string, err error) {
 	return paths, err
 }
 
-func fileHas(fsys vfs.FS, path string, marker []byte) (bool, error) {
+type markerSet []string
+
+// in reports whether data has one of the markers.
+func (m markerSet) in(data []byte) bool {
+	return slices.ContainsFunc(m, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
+}
+
+func fileHas(fsys vfs.FS, path string, m markerSet) (bool, error) {
 	f, err := fsys.Open(path)
 	if err != nil {
 		return false, err
 	}
 	data, err := io.ReadAll(f)
 	err = errors.Join(err, f.Close())
-	if err != nil || bytes.Contains(data, marker) {
+	if err != nil || m.in(data) {
 		return err == nil, err
 	}
 	name := fsys.PathBase(path)
 	digits, isLog := strings.CutSuffix(name, ".log")
 	switch number, _ := strconv.ParseUint(digits, 10, 64); {
 	case strings.HasSuffix(name, ".sst"):
-		return tableHas(data, marker)
+		return tableHas(data, m)
 	case isLog || strings.HasPrefix(name, "MANIFEST-"):
-		return recordsHave(newReader(record.NewReader, data, number), marker), nil
+		return recordsHave(newReader(record.NewReader, data, number), m), nil
 	}
 	return false, nil
 }
@@ -80,19 +88,19 @@ func newReader[N ~uint64](open func(io.Reader, N) *record.Reader, data []byte, n
 }
 
 // recordsHave reads up to the first invalid record, which is where a log ends.
-func recordsHave(records *record.Reader, marker []byte) bool {
+func recordsHave(records *record.Reader, m markerSet) bool {
 	for {
 		r, err := records.Next()
 		if err != nil {
 			return false
 		}
-		if data, _ := io.ReadAll(r); bytes.Contains(data, marker) {
+		if data, _ := io.ReadAll(r); m.in(data) {
 			return true
 		}
 	}
 }
 
-func tableHas(data, marker []byte) (has bool, err error) {
+func tableHas(data []byte, m markerSet) (has bool, err error) {
 	table, err := sstable.NewMemReader(data, sstable.ReaderOptions{})
 	if err != nil {
 		return false, err
@@ -105,7 +113,7 @@ func tableHas(data, marker []byte) (has bool, err error) {
 	for kv := points.First(); kv != nil && !has && err == nil; kv = points.Next() {
 		var value []byte
 		value, _, err = kv.Value(nil)
-		has = bytes.Contains(kv.K.UserKey, marker) || bytes.Contains(value, marker)
+		has = m.in(kv.K.UserKey) || m.in(value)
 	}
 	err = errors.Join(err, points.Close())
 	if has || err != nil {
@@ -118,7 +126,7 @@ func tableHas(data, marker []byte) (has bool, err error) {
 	defer ranges.Close()
 	span, err := ranges.First()
 	for ; span != nil && !has; span, err = ranges.Next() {
-		has = bytes.Contains(span.Start, marker) || bytes.Contains(span.End, marker)
+		has = m.in(span.Start) || m.in(span.End)
 	}
 	return has, err
 }
