@@ -30,7 +30,7 @@ type Request struct {
 	Trail Trail
 	// Span is the step of a traced request at a replica of this node. Only that replica uses it.
 	Span actors.TraceSpan
-	// Evaluation marks the call with which a master runs a live query. It looks like a long poll, but must not wait as one.
+	// Evaluation marks the call with which a master runs a live query.
 	Evaluation bool
 
 	answered atomic.Bool

@@ -72,7 +72,7 @@ func (qs *Queries) start(q *query, r round) {
 	req := &call.Request{
 		Call: &messages.Call{
 			Kind: c.GetKind(), Key: c.GetKey(), Method: c.GetMethod(), Payload: c.GetPayload(), Query: true,
-			Caller: c.GetCaller(), Claims: c.GetClaims(), Trace: r.trace, Follow: &messages.Follow{},
+			Caller: c.GetCaller(), Claims: c.GetClaims(), Trace: r.trace,
 		},
 		Partition:  first.Partition,
 		Evaluation: true,

@@ -24,7 +24,7 @@ func (m *Master) Request(req *call.Request) {
 		m.admitEventReads()
 	case req.Call.GetQuestion() != nil:
 		m.admitQuestion(req, func() {})
-	case live.IsLongPoll(req.Call) && !req.Evaluation:
+	case live.IsLongPoll(req.Call):
 		m.liveQueries.Add(req)
 	default:
 		m.admitCall(req)
@@ -139,11 +139,11 @@ func (m *Master) admitCall(req *call.Request) {
 		m.reads.answerError(t, problem)
 		return
 	}
-	if isQuery && m.runner.overtakes(m.active.pool.Get(id), c) {
+	if isQuery && m.runner.overtakes(m.active.pool.Get(id), req) {
 		m.runner.queryCommitted(req, method)
 		return
 	}
-	if isQuery && live.IsLongPoll(c) {
+	if req.Evaluation {
 		t.read = m.reads.arriveEvaluation(c)
 	} else if isQuery && t.readLock() != nil {
 		t.read = m.reads.arriveConfirmed() // the end of the lock asks the majority
@@ -201,7 +201,7 @@ const sendsRetryMs = 200
 
 // overLimit returns the reply that refuses a request over a limit, or nil.
 func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
-	if live.IsLongPoll(t.req.Call) {
+	if t.req.Evaluation {
 		return nil // package live limits its rounds; refusing thousands of them would only add load
 	}
 	if problem := m.runner.refuseForSpace(id, t); problem != nil {

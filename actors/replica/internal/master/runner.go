@@ -8,7 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -351,7 +350,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		if lock := t.readLock(); lock != nil && done.Err == nil {
 			reply.Lock = rn.addReadLock(a, lock)
 		}
-		if live.IsLongPoll(t.req.Call) {
+		if t.req.Evaluation {
 			rn.reads.holdValue(t.read, gatedReply{t.req, reply}, a.ID, a.changed)
 		} else {
 			rn.reads.holdReply(t.read, gatedReply{t.req, reply})

@@ -6,7 +6,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -83,12 +82,12 @@ func (rn *runner) isSlow(a *activation) bool {
 // overtakes reports whether a query must not wait for its actor. An answer from the committed state decodes
 // all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node, many fast turns
 // happen to span a tick. The committed state of an expired actor can't answer a query.
-func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
-	if !rn.isSlow(a) || rn.hasExpired(a) || query.GetCause().GetLock() != nil {
+func (rn *runner) overtakes(a *activation, query *call.Request) bool {
+	if !rn.isSlow(a) || rn.hasExpired(a) || query.Call.GetCause().GetLock() != nil {
 		return false
 	}
-	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || (len(a.queue) == 1 && a.queue[0].req.Call == query))
-	return !live.IsLongPoll(query) || !lone || a.Started+1 < rn.env.Tick
+	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || (len(a.queue) == 1 && a.queue[0].req == query))
+	return !query.Evaluation || !lone || a.Started+1 < rn.env.Tick
 }
 
 // queryCommitted answers a query without waiting for the slow turn of its actor.
@@ -99,7 +98,7 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
-	if a.prepared != nil || rn.hasExpired(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call)) {
+	if a.prepared != nil || rn.hasExpired(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req)) {
 		return
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
