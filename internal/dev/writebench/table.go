@@ -25,7 +25,7 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 	if len(rows) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "Medians of %d × %v after a warm-up of %v, with %s keys and %d cores.",
+	fmt.Fprintf(w, "Medians and ranges of %d × %v after a warm-up of %v, with %s keys and %d cores.",
 		o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
 	if o.regions != nil {
 		fmt.Fprintf(w, " The round trips between the regions are %v.", o.regions)
@@ -57,11 +57,14 @@ func printCeilings(w io.Writer, cores int, rows []row, measured results) {
 	fmt.Fprintf(w, "\n| payload | callers | busiest goroutine, µs per call | extrapolated ceiling with %d cores |\n", cores)
 	fmt.Fprintln(w, "|---|---:|---:|---:|")
 	for _, r := range rows {
-		m := median(measured[r.job])
-		// All goroutines together can't use more than the cores.
-		micros := max(m.busiestMicros, m.cpuMicros/nodeCount/float64(cores))
-		fmt.Fprintf(w, "| %s | %s | %s | %s/s |\n",
-			r.job.client.payload.label(r.job.size), grouped(r.job.callers), rounded(m.busiestMicros, 2), rounded(1e6/micros, 2))
+		var busiest, ceilings []float64
+		for _, run := range measured[r.job] {
+			busiest = append(busiest, run.busiestMicros)
+			// All goroutines together can't use more than the cores.
+			ceilings = append(ceilings, 1e6/max(run.busiestMicros, run.cpuMicros/nodeCount/float64(cores)))
+		}
+		fmt.Fprintf(w, "| %s | %s | %s | %s |\n",
+			r.job.client.payload.label(r.job.size), grouped(r.job.callers), spread(busiest, 2, ""), spread(ceilings, 2, "/s"))
 	}
 }
 
@@ -76,24 +79,25 @@ func printHeader(w io.Writer, base *client, runs []result) {
 }
 
 func printRow(w io.Writer, r row, measured results) {
-	sides := []result{median(measured[r.job])}
+	sides := [][]result{measured[r.job]}
 	if r.base.client != nil {
-		sides = append(sides, median(measured[r.base]))
+		sides = append(sides, measured[r.base])
 	}
 	cells := []string{r.job.client.label, r.job.client.payload.label(r.job.size), grouped(r.job.callers)}
 	var cpu, written, peak []string
-	for _, s := range sides {
+	for _, runs := range sides {
+		s := median(runs)
 		latency := "p99 " + rounded(s.p99Millis, 2)
 		if r.job.callers == 1 {
 			latency = "p50 " + rounded(s.p50Millis, 2)
 		}
-		cells = append(cells, rounded(s.perSecond, 3)+"/s, "+latency+" ms")
+		cells = append(cells, spread(ratesOf(runs), 3, "/s")+", "+latency+" ms")
 		cpu = append(cpu, rounded(s.cpuMicros, 2))
 		written = append(written, rounded(s.written, 2))
 		peak = append(peak, rounded(s.peakMiB, 2))
 	}
 	if len(sides) > 1 {
-		cells = append(cells, rounded(sides[0].perSecond/sides[1].perSecond, 2))
+		cells = append(cells, spread(ratios(sides[0], sides[1]), 2, ""))
 	}
 	if r.job.client.payload != writes {
 		written = nil
@@ -102,7 +106,31 @@ func printRow(w io.Writer, r row, measured results) {
 	fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | "))
 }
 
-// median returns the median of each figure.
+func ratesOf(runs []result) (rates []float64) {
+	for _, r := range runs {
+		rates = append(rates, r.perSecond)
+	}
+	return rates
+}
+
+// ratios divides the rates of each round. The machine's speed changes less within a round than between two.
+func ratios(ours, theirs []result) (all []float64) {
+	for i := range min(len(ours), len(theirs)) {
+		all = append(all, ours[i].perSecond/theirs[i].perSecond)
+	}
+	return all
+}
+
+// spread returns the median of figures with its unit, and their range if there are several.
+func spread(figures []float64, digits int, unit string) string {
+	text := rounded(load.Median(figures), digits) + unit
+	if len(figures) == 1 {
+		return text
+	}
+	return fmt.Sprintf("%s (%s–%s)", text, rounded(slices.Min(figures), digits), rounded(slices.Max(figures), digits))
+}
+
+// median returns the median of each figure that the tables show without a range.
 func median(runs []result) result {
 	of := func(figure func(result) float64) float64 {
 		var all []float64
@@ -112,14 +140,11 @@ func median(runs []result) result {
 		return load.Median(all)
 	}
 	return result{
-		perSecond: of(func(r result) float64 { return r.perSecond }),
 		p50Millis: of(func(r result) float64 { return r.p50Millis }),
 		p99Millis: of(func(r result) float64 { return r.p99Millis }),
 		cpuMicros: of(func(r result) float64 { return r.cpuMicros }),
 		written:   of(func(r result) float64 { return r.written }),
 		peakMiB:   of(func(r result) float64 { return r.peakMiB }),
-
-		busiestMicros: of(func(r result) float64 { return r.busiestMicros }),
 	}
 }
 
