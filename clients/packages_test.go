@@ -24,7 +24,7 @@ import (
 
 var (
 	enabled  = flag.Bool("clients", false, "run the tests that need Node.js, Python and Chromium")
-	commands = flag.Int("clients.commands", 10_000, "the commands that each package sends under kills, a multiple of 100")
+	commands = flag.Int("clients.commands", 10_000, "the commands that each package sends under kills, a multiple of 100, and at least 200")
 	// Distributions install packages for their own Python, which may not be the first in PATH.
 	python = cmp.Or(os.Getenv("PYTHON"), "/usr/bin/python3")
 )
@@ -79,6 +79,9 @@ func TestPackages(t *testing.T) {
 }
 
 func newStage(t *testing.T) *stage {
+	if *commands < 200 || *commands%100 != 0 {
+		t.Fatalf("-clients.commands is %d, but must be a multiple of 100, and at least 200 to leave room for three kills", *commands)
+	}
 	s := &stage{dir: t.TempDir()}
 	rules := fmt.Sprintf("revision: 1\ntokens:\n  - {name: admin, hash: %q, ticket_key: %q, role: admin}\n",
 		access.HashOf(adminToken), access.TicketKeyOf(adminToken))
