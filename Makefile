@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -61,11 +61,23 @@ PROGRESS = $(TMP)/progress/$@
 # $(call resumable,tests or subtests,arguments of go test)
 resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1)" -count=1 -timeout 6h $(2) && rm -rf '$(PROGRESS)'
 
+# These flags make a first build much cheaper. All targets use them, so that they share the build cache, except those that build
+# for users. The store never uses Pebble's C zstd, stack traces need no debug information, and 'make lint' runs vet. The compiler
+# and the linker are faster with fewer garbage collections.
+QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false -ldflags=-s -vet=off '-toolexec=/usr/bin/env GOGC=500'
+USER_FLAGS  := $(shell $(GO) env GOFLAGS)
+export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
+build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
+
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
 PGO = -pgo=cmd/ringmaster/work.pgo -gcflags=github.com/cockroachdb/pebble/v2/internal/cache=-d=pgoinline=0
 
 all: checkgenerate lint test slow ## check the generated code, lint, and run all tests that need only Go
+
+dev: ## build the program, and start three nodes with the flags ARGS
+	$(GO) build -o bin/dev/ringmaster ./cmd/ringmaster
+	@exec bin/dev/ringmaster dev $(ARGS)
 
 check: ## run the checks that the changes since BASE=main affect
 	@.ci/check $(BASE)
@@ -176,6 +188,8 @@ GOROUTINES = ./actors/loop/ $(sort $(dir $(shell grep -rlE '$(STARTS)' --include
 RACE_SLOW  = ./cluster/api/... ./cluster/gossip/ ./cluster/storage/ ./cluster/transport/
 RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|TornTail|InterruptedFirstStart|LogsAreReused|LightLoad
 
+# The race detector compiles everything again, which is faster without inlining.
+quickrace: export GOFLAGS += '-gcflags=all=-dwarf=false -l'
 quickrace: ## run the race detector on the packages that start goroutines, without most slow tests
 	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./cmd/ ./internal/dev/%,$(GOROUTINES))
 	$(GO) test -race -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
@@ -186,9 +200,9 @@ SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /testkit\.Slow[()]
 SLOW_ALL      = ./cluster/sim ./internal/dev/doctest ./cluster ./cmd $(sort $(patsubst %/,%,$(dir $(SLOW_FILES))))
 SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_ONLY),$(SLOW_ALL)))
 
-slow: ## run the tests that 'go test ./...' leaves out for time
+slow: ## run the tests that 'make test' leaves out for time
 	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
-	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO) test -count=1 -timeout 1h -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
+	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO) test -count=1 -timeout 1h -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)

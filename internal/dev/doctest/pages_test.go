@@ -127,7 +127,7 @@ func goBlocks(text string) map[int]string {
 }
 
 // 'node' followed by a word is a subcommand, which exits by itself.
-var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.) (dev|node|subscription listen)( [^a-z]|$)`)
+var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.|make) (dev|node|subscription listen)( [^a-z]|$)`)
 
 func (c command) server() bool { return server.MatchString(c.text) }
 
@@ -280,8 +280,8 @@ func build(t *testing.T, folder string) string {
 
 // The README's main commands: one runs the tests, the other starts a cluster.
 const (
-	testCommand = "go test ./..."
-	mainCommand = "go run ./cmd/ringmaster dev"
+	testCommand = "make test"
+	mainCommand = "make dev"
 )
 
 // notRun lists commands that the test skips, with the reason.

@@ -45,10 +45,11 @@ type session struct {
 // A background is a command that runs until it is interrupted.
 type background struct {
 	pid string
-	// viaGo is set for 'go run', which exits with 1 after Ctrl-C even if the program
-	// exits with 0.
-	viaGo bool
+	// interrupted is the exit code that Ctrl-C causes in a parent such as make, even if its program exits with 0.
+	interrupted string
 }
+
+var interruptedCodes = map[string]string{"go": "1", "make": "130"}
 
 // newSession starts bash in dir, with the program first in its PATH.
 func newSession(t *testing.T, dir, bin string) *session {
@@ -66,6 +67,7 @@ func newSession(t *testing.T, dir, bin string) *session {
 		"PATH="+bin+string(filepath.ListSeparator)+os.Getenv("PATH"),
 		"TMPDIR="+t.TempDir(),                     // a page may leave data directories there
 		"GOFLAGS=-gcflags= "+os.Getenv("GOFLAGS"), // so that 'dev --watch' shares the cache of 'go build'
+		"QUICK_FLAGS=",                            // the same for make
 		"RINGMASTER_LISTEN="+home, "RINGMASTER_ADDR="+home, "NO_COLOR=1")
 	in, err := s.bash.StdinPipe()
 	if err != nil {
@@ -168,7 +170,8 @@ func (s *session) serve(c command, file string) {
 	if !inBackground.MatchString(text) {
 		script = fmt.Sprintf("exec %s </dev/null >%s 2>&1 & echo $!", text, file)
 	}
-	s.servers = append(s.servers, background{s.ask(script), strings.HasPrefix(text, "go run ")})
+	parent, _, _ := strings.Cut(text, " ")
+	s.servers = append(s.servers, background{s.ask(script), interruptedCodes[parent]})
 	s.waitFor = append(s.waitFor, s.listens(text))
 	s.await(c, "the output on the page", readyWithin, func() bool { return c.matches(s.read(file)) }, file)
 }
@@ -262,7 +265,7 @@ func (s *session) stop() {
 		}
 	}
 	for b := range left {
-		if code := s.ask("wait " + b.pid + "; echo $?"); code != "0" && (!b.viaGo || code != "1") {
+		if code := s.ask("wait " + b.pid + "; echo $?"); code != "0" && code != b.interrupted {
 			s.t.Errorf("a server of the page ended with exit code %s after Ctrl-C", code)
 		}
 	}

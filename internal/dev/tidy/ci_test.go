@@ -17,12 +17,12 @@ import (
 
 // notChecks are the targets of the Makefile that neither CI nor 'make nightly' runs, by reason.
 var notChecks = map[string][]string{
-	"runs other targets":    {"all", "check", "nightly"},
-	"CI runs its command":   {"test"},
-	"builds or publishes":   {"build", "release", "publish", "image", "package"},
-	"measures":              {"cover", "bench", "scalebench", "writebench"},
-	"helps with the source": {"help", "clean"},
-	"writes source files":   {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
+	"runs other targets":      {"all", "check", "nightly"},
+	"a console block runs it": {"dev"},
+	"builds or publishes":     {"build", "release", "publish", "image", "package"},
+	"measures":                {"cover", "bench", "scalebench", "writebench"},
+	"helps with the source":   {"help", "clean"},
+	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
 }
 
 // shell runs a script in the project's root, and returns its output and whether it succeeded.
