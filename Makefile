@@ -51,6 +51,8 @@ RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d
 RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
+# scalebench: how often to run each benchmark.
+RUNS          ?= 1
 # seeds: the number of seeds. The commit decides which.
 SLICE         ?= 1
 
@@ -288,7 +290,7 @@ bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
-	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
+	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -count $(RUNS) -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
 writebench: build ## compare with etcd, Restate and Proto.Actor, with the flags ARGS; ARGS=-help lists them
 	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-handlers .
