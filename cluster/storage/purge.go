@@ -20,7 +20,8 @@ import (
 // store, keys included, and then calls done. It returns at once, and never calls done if the store
 // fails or closes first. The rows do not change, so a crash at any point loses nothing.
 //
-// A purge waits for the open snapshots to close, and for disk space. It sleeps half the time to limit disk load.
+// A purge waits for the open snapshots to close, and for disk space. To limit disk load, it sleeps half the time,
+// and the next purge rests before it starts.
 func (s *Store) Purge(scope rows.Scope, done func()) {
 	p := &s.purges
 	p.mu.Lock()
@@ -31,10 +32,13 @@ func (s *Store) Purge(scope rows.Scope, done func()) {
 	p.running.Go(func() {
 		p.turn.Lock()
 		defer p.turn.Unlock()
+		_ = sched.Sleep(p.ctx, time.Until(p.rested)) // the loop checks the context
 		for e := s.engine; p.ctx.Err() == nil && e.Err() == nil; {
 			began := time.Now()
-			err := (&purge{engine: e, scope: scope}).run(p.ctx)
+			attempt := &purge{engine: e, scope: scope}
+			err := attempt.run(p.ctx)
 			if err == nil {
+				p.rested = time.Now().Add(restFactor * attempt.worked)
 				e.cfg.Logger.Info("removed erased data from the files", "partitions", len(scope.Partitions), "took", time.Since(began))
 				done()
 				return
@@ -53,6 +57,8 @@ type purges struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
+	// rested is the earliest start of the next purge. turn guards it.
+	rested time.Time
 }
 
 func (p *purges) stop() {
@@ -67,6 +73,8 @@ const (
 	purgePoll = 20 * time.Millisecond
 	// purgeRetry is the pause after an error that has not ended the store.
 	purgeRetry = 10 * time.Second
+	// restFactor is the rest after a purge, as a multiple of its work. With their pauses, purges then take at most a fifth of the time.
+	restFactor = 8
 )
 
 // purge is one run of Store.Purge.
@@ -94,6 +102,8 @@ type purge struct {
 	everywhere bool
 	// resumed is the end of the last pause.
 	resumed time.Time
+	// worked excludes pauses and waits. A purge that has waited an hour for a backup must not delay the next one by hours.
+	worked time.Duration
 }
 
 func (p *purge) run(ctx context.Context) (err error) {
@@ -133,20 +143,32 @@ func (p *purge) run(ctx context.Context) (err error) {
 
 // pause sleeps for as long as the purge has run since the last pause.
 func (p *purge) pause(ctx context.Context) error {
-	err := sched.Sleep(ctx, max(time.Since(p.resumed), purgePoll))
+	return p.sleep(ctx, max(p.countWork(), purgePoll))
+}
+
+// countWork adds the time since the last pause to worked, and returns it.
+func (p *purge) countWork() time.Duration {
+	took := time.Since(p.resumed)
+	p.worked += took
+	return took
+}
+
+func (p *purge) sleep(ctx context.Context, d time.Duration) error {
+	err := sched.Sleep(ctx, d)
 	p.resumed = time.Now()
 	return cmp.Or(err, p.engine.Err())
 }
 
 // await returns once a condition holds.
 func (p *purge) await(ctx context.Context, holds func() (bool, error)) error {
+	p.countWork()
 	for {
 		ok, err := holds()
 		p.resumed = time.Now()
 		if ok || err != nil {
 			return err
 		}
-		if err := p.pause(ctx); err != nil {
+		if err := p.sleep(ctx, purgePoll); err != nil {
 			return err
 		}
 	}

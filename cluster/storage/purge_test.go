@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
@@ -169,6 +171,23 @@ func TestPurgeWaitsForSnapshots(t *testing.T) {
 	if found := secretIn(t, disk, 100); found != "" {
 		t.Errorf("the secret is in %q", found)
 	}
+}
+
+// The rest after a purge depends on its work.
+func TestWaitingIsNoWorkOfAPurge(t *testing.T) {
+	s := open(t, Config{FS: Memory(), MemTableBytes: 1 << 20})
+	synctest.Test(t, func(t *testing.T) {
+		p := &purge{engine: s.engine, resumed: time.Now()}
+		work := func() { p.resumed = p.resumed.Add(-time.Second) }
+		work()
+		closed := time.Now().Add(time.Minute)
+		must(t, p.await(t.Context(), func() (bool, error) { return time.Now().After(closed), nil }))
+		work()
+		must(t, p.pause(t.Context()))
+		if p.worked != 2*time.Second {
+			t.Errorf("the purge has worked for %v, want 2s", p.worked)
+		}
+	})
 }
 
 func TestCloseEndsAPurge(t *testing.T) {

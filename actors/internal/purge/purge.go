@@ -41,10 +41,8 @@ type Node interface {
 }
 
 const (
-	// pauseMin is the least time between two purges. The pause is also pauseFactor times as long as
-	// the last purge, so that purges take at most a fifth of the time.
-	pauseMin    = int64(2 * time.Second)
-	pauseFactor = 4
+	// pause is the least time between two purges. The store adds its own rest, because only the store can tell work from waiting.
+	pause = int64(2 * time.Second)
 	// repeatAfter is how often an unchanged report is sent, for nodes that have missed it.
 	repeatAfter = int64(10 * time.Second)
 )
@@ -203,7 +201,6 @@ func (t *Tracker) start(newest map[uint64]int64) {
 		return
 	}
 	t.running = targets
-	began := t.steady()
 	startedAt := t.clock()
 	t.node.PurgeFiles(slices.Sorted(maps.Keys(targets)), func() {
 		waiting := map[uint64]bool{}
@@ -215,7 +212,7 @@ func (t *Tracker) start(newest map[uint64]int64) {
 				p.Since = startedAt // for erasures that arrived meanwhile
 			}
 		}
-		t.nextAt = t.steady() + max(pauseMin, pauseFactor*(t.steady()-began))
+		t.nextAt = t.steady() + pause
 		t.running = nil
 		t.survey()
 		t.save()
