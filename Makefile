@@ -193,7 +193,7 @@ RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|To
 # The race detector compiles everything again, which is faster without inlining.
 quickrace: export GOFLAGS += '-gcflags=all=-dwarf=false -l'
 quickrace: ## run the race detector on the packages that start goroutines, without most slow tests
-	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./cmd/ ./internal/dev/%,$(GOROUTINES))
+	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./internal/dev/%,$(GOROUTINES))
 	$(GO) test -race -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
 
 # The names of the tests that call testkit.Slow, and their packages. Those that take longest start first.
