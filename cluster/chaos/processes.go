@@ -242,16 +242,11 @@ func (p *Processes) Start(_ context.Context, node string) error {
 	cmd := exec.Command(program, flags...) //nolint:noctx // the process outlives the call
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = environment()
-	ownGroup(cmd)
-	if err := cmd.Start(); err != nil {
+	ended, err := startChild(cmd)
+	if err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
 	}
-	ended := make(chan struct{})
 	n.cmd, n.ended = cmd, ended
-	go func() {
-		_ = cmd.Wait() // how it ended is in its log
-		close(ended)
-	}()
 	return nil
 }
 
