@@ -21,7 +21,8 @@ import (
 
 // Time limits for a page's servers and commands on a slow machine.
 const (
-	readyWithin = 60 * time.Second
+	// A command such as 'go run' first compiles its server.
+	readyWithin = 3 * time.Minute
 	shownWithin = 30 * time.Second
 	// A page may build a program several times.
 	sessionWithin = 8 * time.Minute
