@@ -17,13 +17,14 @@ const leakPatience = 30 * time.Second
 
 // MainWithoutLeaks is a TestMain that fails if the tests leave a goroutine behind.
 func MainWithoutLeaks(m *testing.M) {
-	if code := m.Run(); code != 0 {
-		os.Exit(code)
+	code := m.Run()
+	if code == 0 {
+		if err := findLeaks(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			code = 1
+		}
 	}
-	if err := findLeaks(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
+	os.Exit(code) //nolint:forbidigo // this is the main function of a test
 }
 
 // NoLeaks returns a check that all goroutines end that have started since this call.
