@@ -146,9 +146,13 @@ func (p *purge) pause(ctx context.Context) error {
 	return p.sleep(ctx, max(p.countWork(), purgePoll))
 }
 
-// countWork adds the time since the last pause to worked, and returns it.
+// countWork adds the time since the last pause to worked, and returns it. While a full disk or
+// damage pauses the compactions, the purge only waits for them.
 func (p *purge) countWork() time.Duration {
 	took := time.Since(p.resumed)
+	if until := p.engine.compactions.db.pausedUntil.Load(); until != nil {
+		took = max(0, min(took, time.Since(*until)))
+	}
 	p.worked += took
 	return took
 }

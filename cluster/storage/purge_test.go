@@ -184,8 +184,12 @@ func TestWaitingIsNoWorkOfAPurge(t *testing.T) {
 		must(t, p.await(t.Context(), func() (bool, error) { return time.Now().After(closed), nil }))
 		work()
 		must(t, p.pause(t.Context()))
-		if p.worked != 2*time.Second {
-			t.Errorf("the purge has worked for %v, want 2s", p.worked)
+		// The disk was full for an hour, until a second ago.
+		p.resumed = time.Now().Add(-time.Hour)
+		s.engine.compactions.db.pausedUntil.Store(new(time.Now().Add(-time.Second)))
+		must(t, p.pause(t.Context()))
+		if p.worked != 3*time.Second {
+			t.Errorf("the purge has worked for %v, want 3s", p.worked)
 		}
 	})
 }
