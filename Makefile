@@ -67,7 +67,8 @@ resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1
 # for users. The store never uses Pebble's C zstd, stack traces need no debug information, and 'make lint' runs vet. The compiler
 # and the linker are faster with fewer garbage collections.
 QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false -ldflags=-s -vet=off '-toolexec=/usr/bin/env GOGC=500'
-USER_FLAGS  := $(shell $(GO) env GOFLAGS)
+# An outer make may have added them already.
+USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
 build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
 
