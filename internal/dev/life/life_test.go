@@ -73,6 +73,7 @@ func TestLife(t *testing.T) {
 	}
 	t.Logf("repeat this story with: make life SEED=%d LIFE=%v", seed, *duration)
 	l := newLife(t, seed)
+	t.Logf("its files are in %s; a failure or an interruption keeps them", l.site.dir)
 	l.build()
 	end := time.Now().Add(*duration)
 	if *only != "" {

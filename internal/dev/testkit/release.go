@@ -30,7 +30,7 @@ type Release struct {
 	checkout, dir string
 }
 
-// OpenRelease unpacks a commit into the user's cache, unless it is there. A shallow clone lacks the commit.
+// OpenRelease unpacks a commit into the user's cache, unless it is there.
 func OpenRelease(t testing.TB, commit string) Release {
 	t.Helper()
 	cache, err := os.UserCacheDir()
@@ -38,8 +38,11 @@ func OpenRelease(t testing.TB, commit string) Release {
 		t.Fatal(err)
 	}
 	r := Release{checkout: Execute(t, "", "git", "rev-parse", "--show-toplevel")}
-	commit = Execute(t, "", "git", "rev-parse", "--verify", commit+"^{commit}")
-	r.dir = filepath.Join(cache, "ringmaster-releases", commit)
+	hash, err := exec.CommandContext(t.Context(), "git", "rev-parse", "--verify", commit+"^{commit}").Output()
+	if err != nil {
+		t.Fatalf("the history lacks the release %s; in a shallow clone, run 'git fetch --unshallow': %v", commit, err)
+	}
+	r.dir = filepath.Join(cache, "ringmaster", "releases", strings.TrimSpace(string(hash)))
 	if _, err := os.Stat(r.dir); err == nil {
 		return r
 	}
