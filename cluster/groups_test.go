@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -57,7 +58,12 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 	splitAt(t, n, 2, 6, 8)
 	addToAll(t, n, book, 3)
 	for _, r := range book.all[:48] {
-		page, err := n.operations().Turns(t.Context(), r.Partition, actors.ActorID{Kind: r.Kind, Key: r.Key}, 0, 10)
+		var page *apitypes.TurnPage
+		var err error
+		waitFor(t, "the node's status to show the new replicas", func() bool {
+			page, err = n.operations().Turns(t.Context(), r.Partition, actors.ActorID{Kind: r.Kind, Key: r.Key}, 0, 10)
+			return actors.CodeOf(err) != actors.CodeUnavailable
+		})
 		if err != nil || len(page.Turns) != 3 || page.Turns[2].Index != r.Index {
 			t.Fatalf("the history of %s is %+v, %v; want three turns", r, page, err)
 		}
