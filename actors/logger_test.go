@@ -1,4 +1,4 @@
-package actors
+package actors_test
 
 import (
 	"log/slog"
@@ -7,15 +7,16 @@ import (
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 )
 
 func TestOnPassivateLogsWithoutATurn(t *testing.T) {
-	touch := NewCommand[*emptypb.Empty, *emptypb.Empty]("lamp", "Touch")
-	b := Define("lamp",
-		On(touch, func(_ *Tx[*emptypb.Empty], m *emptypb.Empty) (*emptypb.Empty, error) { return m, nil }),
-		OnPassivate(func(v View[*emptypb.Empty]) { v.Logger().Info("leaving") }))
-	a, err := b.Activate(ActorID{Kind: "lamp", Key: "desk"}, Stored{}, nil)
+	touch := actors.NewCommand[*emptypb.Empty, *emptypb.Empty]("lamp", "Touch")
+	b := actors.Define("lamp",
+		actors.On(touch, func(_ *actors.Tx[*emptypb.Empty], m *emptypb.Empty) (*emptypb.Empty, error) { return m, nil }),
+		actors.OnPassivate(func(v actors.View[*emptypb.Empty]) { v.Logger().Info("leaving") }))
+	a, err := b.Activate(actors.ActorID{Kind: "lamp", Key: "desk"}, actors.Stored{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -306,6 +306,9 @@ const (
 	programBytesMax    = 64 << 20
 )
 
+// testPackagesMax limits the packages that are compiled only for the tests of one package.
+const testPackagesMax = 12
+
 // costlyTypes lead to many methods of generic types. The compiler compiles all of them in each package that reaches such
 // a type, even through an unexported field or method, or through an inlined call. An interface ends that path.
 var costlyTypes = []struct {

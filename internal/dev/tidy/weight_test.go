@@ -80,3 +80,20 @@ func TestCostlyTypesStayHidden(t *testing.T) {
 		}
 	}
 }
+
+// If a package has tests inside it, the go command compiles every package between its external tests and itself again.
+func TestTestsRecompileLittle(t *testing.T) {
+	counts := map[string]int{}
+	for _, tested := range goLines(t, "list", "-deps", "-test", "-f", "{{.ForTest}}", "./...") {
+		counts[tested]++
+	}
+	if len(counts) == 0 {
+		t.Fatal("go list found no tests")
+	}
+	for tested, n := range counts {
+		if n > testPackagesMax {
+			t.Errorf("the tests of %s compile %d packages, the limit is %d; move all its tests to the external test package",
+				tested, n, testPackagesMax)
+		}
+	}
+}
