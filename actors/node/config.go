@@ -109,8 +109,8 @@ type Config struct {
 	// Archived returns how far a partition's log is archived; see replica.Config.
 	Archived func(epoch, partition uint64) uint64
 	// Purge removes the deleted data of a scope from the store's files, and then calls done, from any
-	// goroutine. It must not block. If the store fails or closes, it never calls done. Nil: the store
-	// keeps no deleted data.
+	// goroutine. It must not block. If the store fails or closes, it never calls done. The next call can
+	// follow within seconds, so the store limits its own load. Nil: the store keeps no deleted data.
 	Purge func(scope rows.Scope, done func())
 	// MemoryShare shrinks the limits of memory while the heap is too full; see replica.Config.
 	MemoryShare func() float64
