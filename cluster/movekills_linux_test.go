@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // crew is processes that come and go, each in a namespace of its own.
@@ -131,7 +132,7 @@ func TestKillsWhileNodesComeAndGo(t *testing.T) {
 		return
 	}
 	c := &crew{
-		t: t, lab: l, program: builtProgram(t), dir: t.TempDir(), kills: map[int]func(){},
+		t: t, lab: l, program: testkit.Build(t, "cmd/ringmaster"), dir: t.TempDir(), kills: map[int]func(){},
 		client: &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 	for i := range 3 {

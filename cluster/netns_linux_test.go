@@ -156,16 +156,6 @@ func inRouter(t *testing.T) (lab, bool) {
 	return l, false
 }
 
-// builtProgram builds the program once for a test.
-func builtProgram(t *testing.T) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "ringmaster")
-	if out, err := exec.Command("go", "build", "-o", path, "../cmd/ringmaster").CombinedOutput(); err != nil {
-		t.Fatalf("build the program: %v\n%s", err, out)
-	}
-	return path
-}
-
 // start starts a node in each namespace, which begin a cluster; they end with the test.
 func (l lab) start(t *testing.T, program string, flags ...string) {
 	t.Helper()

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const (
@@ -185,7 +186,7 @@ func TestSplitsOfProcesses(t *testing.T) {
 	if !inside {
 		return
 	}
-	l.start(t, builtProgram(t), "--partitions", fmt.Sprint(splitPartitions))
+	l.start(t, testkit.Build(t, "cmd/ringmaster"), "--partitions", fmt.Sprint(splitPartitions))
 	probes := probeKeys()
 	if took, ok := converged(probes, 60*time.Second); !ok {
 		t.Fatalf("no cluster that serves after %v", took)

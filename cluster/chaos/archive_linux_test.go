@@ -19,9 +19,8 @@ func TestPointInTimeRecovery(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("it takes minutes: make long, or set LONG=1")
 	}
-	program := filepath.Join(t.TempDir(), "ringmaster")
+	program := testkit.Build(t, "cmd/ringmaster")
 	key := filepath.Join(t.TempDir(), "key")
-	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
 	store := s3test.Start(t)
 	location := store.Location("bank")
 	c := startBackingUp(t, program, program)

@@ -30,8 +30,7 @@ func TestScheduledBackups(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("it takes minutes: make long, or set LONG=1")
 	}
-	program := filepath.Join(t.TempDir(), "ringmaster")
-	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	program := testkit.Build(t, "cmd/ringmaster")
 	t.Run("disaster", func(t *testing.T) { backupDisaster(t, program) })
 	t.Run("directories that are not shared", func(t *testing.T) { backupToOwnDisks(t, program) })
 }

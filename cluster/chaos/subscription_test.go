@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,8 +16,7 @@ func TestSubscriptionSurvivesKills(t *testing.T) {
 		t.Skip("builds the program and kills its processes")
 	}
 	dir := t.TempDir()
-	program := filepath.Join(dir, "ringmaster")
-	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	program := testkit.Build(t, "cmd/ringmaster")
 	p, err := StartProcesses(t.Context(), ProcessConfig{Program: program, Dir: dir, Nodes: 3, Partitions: 6})
 	t.Cleanup(func() { _ = p.Close() })
 	if err != nil {

@@ -36,8 +36,7 @@ type format4 struct {
 func upgradeFormat4(t *testing.T, release testkit.Release) {
 	const folder = "cluster/chaos/testdata/format4"
 	older := release.Build(t, folder, folder)
-	newer := filepath.Join(t.TempDir(), "newer")
-	testkit.Execute(t, "", "go", "build", "-o", newer, "./testdata/format4")
+	newer := testkit.Build(t, folder)
 	u := startFormat4(t, older)
 	u.openMap("upgraded")
 	u.openMap("finalized")

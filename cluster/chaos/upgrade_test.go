@@ -30,8 +30,7 @@ func TestUpgrade(t *testing.T) {
 	if *upgradeFrom == "" && *upgradeProgram == "" {
 		t.Skip("it builds releases from the history of the repository: make upgrade")
 	}
-	newer := filepath.Join(t.TempDir(), "newer")
-	testkit.Execute(t, filepath.Join("..", ".."), "go", "build", "-o", newer, "./cmd/ringmaster")
+	newer := testkit.Build(t, "cmd/ringmaster")
 	if *upgradeProgram != "" {
 		upgradeCluster(t, *upgradeProgram, newer)
 		return

@@ -127,7 +127,7 @@ func goBlocks(text string) map[int]string {
 }
 
 // 'node' followed by a word is a subcommand, which exits by itself.
-var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.|make) (dev|node|subscription listen)( [^a-z]|$)`)
+var server = regexp.MustCompile(`^((go run \./cmd/ringmaster|ringmaster|go run \.) (dev|node|subscription listen)|make dev)( [^a-z]|$)`)
 
 func (c command) server() bool { return server.MatchString(c.text) }
 
@@ -264,18 +264,7 @@ func freePorts(t *testing.T) ports {
 // buildRingmaster builds the program for the pages.
 func buildRingmaster(t *testing.T) string {
 	t.Helper()
-	return filepath.Dir(build(t, "cmd/ringmaster"))
-}
-
-// build builds the program in a folder of the repository, and returns its path.
-func build(t *testing.T, folder string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), path.Base(folder))
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, testkit.Root+"/"+folder).CombinedOutput()
-	if err != nil {
-		t.Fatalf("go build ./%s: %v\n%s", folder, err, out)
-	}
-	return program
+	return filepath.Dir(testkit.Build(t, "cmd/ringmaster"))
 }
 
 // The README's main commands: one runs the tests, the other starts a cluster.

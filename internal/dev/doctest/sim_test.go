@@ -85,7 +85,7 @@ func TestExamplesAreSimulated(t *testing.T) {
 		}
 		if programs[path.Dir(example)] {
 			if !testing.Short() {
-				simulated(t, build(t, path.Dir(example)))
+				simulated(t, testkit.Build(t, path.Dir(example)))
 			}
 			continue
 		}

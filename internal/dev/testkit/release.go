@@ -6,12 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
 )
 
-// This file builds programs with the source of earlier releases.
+// This file builds programs, from the current source or from that of a release.
 
 // Execute runs a program in dir, and returns its output. The test fails if the program does.
 func Execute(t testing.TB, dir, program string, args ...string) string {
@@ -23,6 +24,14 @@ func Execute(t testing.TB, dir, program string, args ...string) string {
 		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, text)
 	}
 	return strings.TrimSpace(string(text))
+}
+
+// Build returns the program of a main package, whose path is relative to the project's directory.
+func Build(t testing.TB, pkg string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), path.Base(pkg))
+	Execute(t, "", "go", "build", "-o", program, Module+"/"+pkg)
+	return program
 }
 
 // A Release is the source of a commit. Its directory is always the same, because that is part of the key in Go's build cache.
