@@ -29,7 +29,7 @@ import (
 // defaultRows are those of docs/scale.md.
 const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/64/256," +
 	"grpc/64/256,typed/64/256,stream/64/256,routed/64/256,batch/64/256,routed-batch/64/256," +
-	"transfer/10000/1,transfer/10000/256,one-receiver/10000/256," +
+	"transfer/10000/1,transfer/10000/256,transfer/100/256,one-receiver/10000/256," +
 	"counter/0/256,workflow/3/1,workflow/3/256,worker/3/256,busy/1000/64"
 
 // options are the values of the flags.
@@ -156,6 +156,7 @@ func measureAll(ctx context.Context, o options, jobs []job) (results, error) {
 				errs = append(errs, fmt.Errorf("run %d of %v failed, and is missing from the tables", round, j))
 			default:
 				fmt.Fprintf(os.Stderr, "run %d of %d, %v, in %.0f s: %v\n", round, o.runs, j, time.Since(began).Seconds(), r)
+				r.round = round
 				measured[j] = append(measured[j], r)
 			}
 		}

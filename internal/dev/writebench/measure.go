@@ -13,6 +13,8 @@ import (
 
 // A result has the figures of one run.
 type result struct {
+	// round counts the passes over all jobs, from 1.
+	round                int
 	version              string
 	perSecond            float64
 	p50Millis, p99Millis float64

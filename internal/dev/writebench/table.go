@@ -115,14 +115,19 @@ func ratesOf(runs []result) (rates []float64) {
 
 // ratios divides the rates of each round. The machine's speed changes less within a round than between two.
 func ratios(ours, theirs []result) (all []float64) {
-	for i := range min(len(ours), len(theirs)) {
-		all = append(all, ours[i].perSecond/theirs[i].perSecond)
+	for _, our := range ours {
+		if i := slices.IndexFunc(theirs, func(r result) bool { return r.round == our.round }); i >= 0 {
+			all = append(all, our.perSecond/theirs[i].perSecond)
+		}
 	}
 	return all
 }
 
 // spread returns the median of figures with its unit, and their range if there are several.
 func spread(figures []float64, digits int, unit string) string {
+	if len(figures) == 0 {
+		return "–"
+	}
 	text := rounded(load.Median(figures), digits) + unit
 	if len(figures) == 1 {
 		return text
