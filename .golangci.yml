@@ -133,8 +133,11 @@ linters:
     generated: strict
     rules:
       # Commands and examples print to their user and exit.
-      - path: (^|/)(cmd/ringmaster|examples|internal/dev/released/generate)/
+      - path: (^|/)(cmd/ringmaster|examples|internal/dev/(released/generate|writebench))/
         linters: [forbidigo]
+      # These modules compare Ringmaster with Proto.Actor's own cluster.
+      - path: ^(examples/protoactor|internal/dev/writebench)/
+        linters: [depguard]
       # Tests may print, ignore cleanup errors and repeat arguments.
       - path: _test\.go
         linters: [forbidigo, noctx, unparam, errcheck, durationcheck]
@@ -160,4 +163,4 @@ formatters:
   enable: [gofumpt, gci]
   settings:
     gci:
-      sections: [standard, default, localmodule]
+      sections: [standard, default, prefix(github.com/ringmaster/ringmaster)]

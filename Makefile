@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -40,6 +40,8 @@ SLOW_EXCEPT   ?=
 NEWEST_GO     ?= go1.27.3
 # test, lint, newestgo: the packages.
 PACKAGES      ?= ./...
+# lintmodules: their directories.
+MODULES       ?= $(patsubst %/go.mod,%,$(shell git ls-files '*/go.mod'))
 # clients: the commands that each package sends while nodes are killed.
 COMMANDS      ?= 10000
 # plants: the defects to plant. reach: the time limit.
@@ -231,6 +233,11 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 	$(GOLANGCI_LINT) run $(PACKAGES)
 	$(BUF) lint
 	$(BUF) format --diff --exit-code
+
+lintmodules: ## run golangci-lint, which includes vet, on the nested MODULES
+	@for module in $(MODULES); do \
+	  echo "$$module" && (cd "$$module" && GO=$(GO) '$(CURDIR)/.ci/golangci-lint' run --modules-download-mode mod ./...) || exit 1; \
+	done
 
 ringvet: ## check behaviors and workflows for violations of their rules
 	$(GO) run ./cmd/ringvet -test=false $(PACKAGES)

@@ -84,7 +84,7 @@ func TestAdapterFollowsThePrimary(t *testing.T) {
 func TestAdaptersShareOneSessionOfPgBouncer(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	dir, err := os.MkdirTemp("", "pgbouncer") // other users can't enter t.TempDir
+	dir, err := os.MkdirTemp("", "pgbouncer") //nolint:usetesting // other users can't enter t.TempDir
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	_, port, _ := strings.Cut(s.address(), ":")

@@ -145,7 +145,7 @@ func newSite(t testing.TB) *site {
 	s.endpoint = s.address()
 	s.write("secret", testSecret)
 
-	data, err := os.MkdirTemp("", "postgres") // other users can't enter t.TempDir
+	data, err := os.MkdirTemp("", "postgres") //nolint:usetesting // other users can't enter t.TempDir
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -141,6 +141,7 @@ func TestCheckSelectsWhatAChangeAffects(t *testing.T) {
 		},
 		{"cluster/gossip/any_test.go cmd/testdata/script/any.txtar", `make test PACKAGES=./cluster/gossip ./cmd\n`, `make clients`},
 		{"internal/dev/testkit/any.go", `make test PACKAGES=.*\./cluster/gossip `, `\./messages `},
+		{"internal/dev/writebench/any.go", `make lintmodules MODULES=internal/dev/writebench\n`, `peers`},
 		{"go.mod", `make test PACKAGES=\. \./actors .*\./messages`, `make slow`},
 		{"docs/operating/backup.md", `make test PACKAGES=\n.* -run TestConsoleBlocks/\^docs\$/\^operating\$/\^backup.md\n$`, `make lint`},
 		{

@@ -90,7 +90,8 @@ func startStore(ctx context.Context, o options, c *cluster, store seaweedfs.Serv
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command(o.weed, append(args, "-volume.max=1024")...) // large values fill gigabytes
+	args = append(args, "-volume.max=1024") // large values fill gigabytes
+	cmd := exec.Command(o.weed, args...)    //nolint:noctx // the cluster stops its servers
 	cmd.Dir, cmd.Env = store.Dir, env
 	if err := c.start("weed", cmd); err != nil {
 		return fmt.Errorf("%w; pass -weed $(.ci/weed)", err)

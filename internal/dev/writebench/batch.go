@@ -50,7 +50,13 @@ func writeBatches(route bool) func(*run) error {
 
 // learnPartitions posts an empty batch for its header, which httpConn does not read.
 func learnPartitions(r *run, calls *router[jsonCall]) error {
-	response, err := http.Post("http://"+r.addresses[0]+"/v1/batch", "application/json", strings.NewReader(`{"calls":[]}`))
+	url := "http://" + r.addresses[0] + "/v1/batch"
+	request, err := http.NewRequestWithContext(r.ctx, http.MethodPost, url, strings.NewReader(`{"calls":[]}`))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ var stepsPerMicrosecond = sync.OnceValue(func() float64 {
 	fastest := time.Hour
 	for range 5000 { // a shared machine can be slow for a second
 		began := time.Now()
-		compute(steps)
+		compute(steps) //nolint:staticcheck // only its duration matters, and the compiler keeps the call
 		fastest = min(fastest, time.Since(began))
 	}
 	return steps * float64(time.Microsecond) / float64(fastest)

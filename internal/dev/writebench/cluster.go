@@ -87,7 +87,7 @@ func (c *cluster) listeners(purpose int) (addresses []string) {
 }
 
 func (c *cluster) spawn(name, program string, args ...string) error {
-	cmd := exec.Command(program, args...)
+	cmd := exec.Command(program, args...) //nolint:noctx // the cluster stops its servers
 	// These variables could point a server at another cluster or store.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		prefix, _, _ := strings.Cut(v, "_")

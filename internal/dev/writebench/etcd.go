@@ -80,7 +80,7 @@ func dialEtcd(r *run) (conns []*clientv3.Client, err error) {
 		if err != nil {
 			return nil, err
 		}
-		r.closeLater(func() { conn.Close() })
+		r.closeLater(func() { _ = conn.Close() })
 		conns = append(conns, conn)
 	}
 	return conns, nil

@@ -20,7 +20,7 @@ func dialGRPC(r *run, count int) (conns []*grpc.ClientConn, err error) {
 		if err != nil {
 			return nil, err
 		}
-		r.closeLater(func() { conn.Close() })
+		r.closeLater(func() { _ = conn.Close() })
 		conns = append(conns, conn)
 	}
 	return conns, nil

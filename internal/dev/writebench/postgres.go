@@ -56,7 +56,7 @@ func startPostgres(ctx context.Context, o options, c *cluster) error {
 			if err != nil {
 				return err
 			}
-			defer conn.Close(ctx)
+			defer func() { _ = conn.Close(ctx) }()
 			return conn.QueryRow(ctx, query).Scan(&c.version)
 		})
 	}

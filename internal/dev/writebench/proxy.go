@@ -27,7 +27,7 @@ func startProxy(from, to string, delay func(port int) time.Duration) (stop func(
 			}
 			go func() {
 				late := delay(in.RemoteAddr().(*net.TCPAddr).Port)
-				out, err := net.Dial("tcp", to)
+				out, err := net.Dial("tcp", to) //nolint:noctx // a dial on loopback ends at once
 				if err != nil {
 					in.Close()
 					return
