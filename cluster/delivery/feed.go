@@ -1,14 +1,11 @@
 package delivery
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"math"
 	"math/bits"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -117,7 +114,7 @@ func (t valueTypes) change(batch *messages.ChangeBatch, c *messages.Change) *web
 	if c.GetKey() != "" {
 		data.Hash = hashText(ring.Position(c.GetKey()))
 	}
-	if utf8.Valid(c.GetEntry()) && !bytes.ContainsFunc(c.GetEntry(), unicode.IsControl) {
+	if protocol.IsTextKey(c.GetEntry()) {
 		data.EntryText = string(c.GetEntry())
 	}
 	switch changeTypes[c.GetType()] {

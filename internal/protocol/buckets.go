@@ -1,8 +1,11 @@
 package protocol
 
 import (
+	"bytes"
 	"sync"
 	"sync/atomic"
+	"unicode"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -51,4 +54,9 @@ func BucketTypes(fits func(protoreflect.MessageDescriptor) bool) map[string]prot
 		}
 	}
 	return found
+}
+
+// IsTextKey reports whether exports, feeds and histories show the key of a bucket entry as text.
+func IsTextKey(key []byte) bool {
+	return utf8.Valid(key) && !bytes.ContainsFunc(key, unicode.IsControl)
 }

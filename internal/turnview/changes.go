@@ -1,13 +1,11 @@
 package turnview
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -81,7 +79,7 @@ func clip[T any](v *apitypes.TurnView, changes []T) []T {
 
 // EntryPath names a bucket entry, with a binary key in hexadecimal.
 func EntryPath(w *messages.BucketWrite) string {
-	if key := w.GetKey(); !utf8.Valid(key) || bytes.ContainsFunc(key, unicode.IsControl) {
+	if key := w.GetKey(); !protocol.IsTextKey(key) {
 		return fmt.Sprintf("bucket %s[%#x]", w.GetBucket(), key)
 	}
 	return fmt.Sprintf("bucket %s[%q]", w.GetBucket(), w.GetKey())

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Line is a line of an export.
@@ -55,7 +56,7 @@ func (t *Types) AppendActor(line []byte, a Actor) (_ []byte, binary bool) {
 // AppendEntry appends the line of a bucket entry. binary reports whether its value needed base64.
 func (t *Types) AppendEntry(line []byte, key string, e *Entry) (_ []byte, binary bool) {
 	line = appendString(append(t.appendStart(line, key), `,"bucket":`...), e.GetBucket())
-	if utf8.Valid(e.GetKey()) && !bytes.ContainsFunc(e.GetKey(), unicode.IsControl) {
+	if protocol.IsTextKey(e.GetKey()) {
 		line = appendString(append(line, `,"entry":`...), string(e.GetKey()))
 	} else {
 		line = appendBase64(line, "entry", e.GetKey())
