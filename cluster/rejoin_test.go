@@ -204,6 +204,26 @@ func TestBootstrapJoinsExistingCluster(t *testing.T) {
 	}
 }
 
+// The first tick of these nodes comes before gossip has an answer.
+func TestLoneFounderLooksForAClusterFirst(t *testing.T) {
+	t.Parallel()
+	first := startNode(t, testConfig(t))
+	await(t, "the node to be ready", first.Ready())
+	want := first.store.ClusterID()
+	for _, name := range []string{"ada", "bob", "eve"} {
+		cfg := testConfig(t)
+		cfg.Name = name
+		cfg.Expect = 1
+		cfg.Join = []string{first.GossipAddr()}
+		cfg.TickInterval = time.Millisecond
+		n := startNode(t, cfg)
+		waitFor(t, name+" to belong to a cluster", func() bool { return n.store.ClusterID() != "" })
+		if got := n.store.ClusterID(); got != want {
+			t.Fatalf("%s belongs to cluster %s, want %s", name, got, want)
+		}
+	}
+}
+
 // TestNamesAndAddressesChange restarts a node with another name and other ports. Its identity is in
 // its directory and stays the same.
 func TestNamesAndAddressesChange(t *testing.T) {

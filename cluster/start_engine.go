@@ -73,6 +73,10 @@ func (p *parts) startEngine(o *opening) error {
 			p.feed.LinkChanged(nodeID, up)
 		},
 	})
+	// A node that expects only itself forms a cluster at its first tick, unless it knows of one by then.
+	if p.cfg.Expect == 1 && len(p.cfg.Join) > 0 && p.store.ClusterID() == "" {
+		p.members.AwaitCluster(introductionTimeout)
+	}
 	clocks := members.NewClockMonitor(o.clusterTime, p.gossip.Members, p.logger)
 	p.runner = runner.Start(runner.Config{
 		Loops: loops, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
