@@ -56,7 +56,12 @@ func RejectionNotes(actorTag uint32) []byte {
 	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), uint16(actorTag%rejectionNotesMax))
 }
 
-// IsRejectionNotes reports whether a name comes from RejectionNotes.
+// OldRejectionNotes names the session that notes what a partition has done about rejections from before level 5.
+func OldRejectionNotes() []byte {
+	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), rejectionNotesMax)
+}
+
+// IsRejectionNotes reports whether a name comes from RejectionNotes or OldRejectionNotes.
 func IsRejectionNotes(client string) bool {
 	return len(client) == len(rejectionNotesPrefix)+2 && strings.HasPrefix(client, rejectionNotesPrefix)
 }

@@ -180,6 +180,9 @@ func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
 	if p.Stream || protocol.IsAtomicSession(p.Client) {
 		return nil
 	}
+	if p.Client == string(protocol.OldRejectionNotes()) {
+		return nil // the next erasure starts over
+	}
 	s, _ := p.Value.(*messages.SessionRow)
 	if protocol.IsRejectionNotes(p.Client) {
 		c.rejectionNotes(p.Client, s)

@@ -159,6 +159,16 @@ func TestSessionsReachTheirActors(t *testing.T) {
 	}
 }
 
+func TestNotesOfOldRejectionsAreDropped(t *testing.T) {
+	m := newMemory(2)
+	notes := &messages.SessionRow{Answers: []*messages.Answer{{Sequence: 2, Fenced: true}}}
+	m.put(1, rows.SessionKey(0, string(protocol.OldRejectionNotes())), notes)
+	out, _ := m.convert(t, 1)
+	out.each("session", func(p uint64, _ *messages.Row, row *rows.Parsed) {
+		t.Errorf("partition %d has the session %q, which covers only a part of its replies", p, row.Client)
+	})
+}
+
 func TestRejectionNotesFollowBothActors(t *testing.T) {
 	eachCount(t, func(t *testing.T, from, to uint32) {
 		m := newMemory(from)

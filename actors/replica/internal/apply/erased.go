@@ -37,6 +37,8 @@ type Erased struct {
 	byTag map[uint32]uint64
 	// byOrigin has the tags of actors whose rejections are erased from the answers of other actors.
 	byOrigin map[uint32]uint64
+	// allRejections is the newest entry that erases every stored rejection, or 0.
+	allRejections uint64
 }
 
 // Add adds an erasure. Entries must be added in order.
@@ -47,18 +49,30 @@ func (e *Erased) Add(id actors.ActorID, index uint64) {
 	e.byID[id], e.byTag[ActorTag(id.Kind, id.Key)], e.byTag[unknownActor] = index, index, index
 }
 
-// EraseRejectionsMethod is the method of a send from an erased actor to a partition whose transactions it has rejected.
-const EraseRejectionsMethod = "EraseRejections"
+// The methods of sends from an erased actor to partitions whose transactions it may have rejected.
+const (
+	// EraseRejectionsMethod erases the rejections that name the sender as their origin.
+	EraseRejectionsMethod = "EraseRejections"
+	// EraseAllRejectionsMethod erases all rejections, because those from before level 5 have no origin.
+	EraseAllRejectionsMethod = "EraseAllRejections"
+)
 
-// Erases reports whether a turn erases its actor, or the rejections of its sender.
-func Erases(t *messages.Turn) bool {
-	return t.Erasure != nil || (t.Method == EraseRejectionsMethod && t.Kind == actors.SubscriptionKind)
+// ErasesRejections reports whether a method is one of those two.
+func ErasesRejections(kind, method string) bool {
+	return kind == actors.SubscriptionKind && (method == EraseRejectionsMethod || method == EraseAllRejectionsMethod)
 }
+
+// Erases reports whether a turn erases its actor, or rejections.
+func Erases(t *messages.Turn) bool { return t.Erasure != nil || ErasesRejections(t.Kind, t.Method) }
 
 // AddTurn is Add for a turn that Erases.
 func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 	if t.Erasure != nil {
 		e.Add(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, index)
+		return
+	}
+	if t.GetMethod() == EraseAllRejectionsMethod {
+		e.allRejections = index
 		return
 	}
 	if e.byOrigin == nil {
@@ -70,17 +84,24 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 
 // upTo returns the newest entry that erases an answer with a tag and a rejection; 0 if there is none.
 func (e *Erased) upTo(actor uint32, why *messages.Rejection) uint64 {
-	return max(e.byTag[actor], e.byOrigin[why.GetOrigin()])
+	index := max(e.byTag[actor], e.byOrigin[why.GetOrigin()])
+	if why.GetMessage() != "" {
+		return max(index, e.allRejections)
+	}
+	return index
 }
 
-// Empty reports whether the set has no actor.
-func (e *Erased) Empty() bool { return len(e.byID)+len(e.byOrigin) == 0 }
+// Empty reports whether the set erases nothing.
+func (e *Erased) Empty() bool { return len(e.byID)+len(e.byOrigin) == 0 && e.allRejections == 0 }
 
 // Forget removes the erasures up to an entry.
 func (e *Erased) Forget(index uint64) {
 	maps.DeleteFunc(e.byID, func(_ actors.ActorID, at uint64) bool { return at <= index })
 	maps.DeleteFunc(e.byOrigin, func(_ uint32, at uint64) bool { return at <= index })
 	maps.DeleteFunc(e.byTag, func(_ uint32, at uint64) bool { return at <= index })
+	if e.allRejections <= index {
+		e.allRejections = 0
+	}
 }
 
 // erasedRejection replaces the message of a rejection. Its code stays, because programs need it.

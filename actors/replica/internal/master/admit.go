@@ -91,7 +91,7 @@ func (m *Master) admitCall(req *call.Request) {
 		m.endSend(id, t, why)
 		return
 	}
-	if t.Delivery != nil && id.Kind == actors.SubscriptionKind && c.GetMethod() == apply.EraseRejectionsMethod {
+	if t.Delivery != nil && apply.ErasesRejections(id.Kind, c.GetMethod()) {
 		m.eraseRejections(t)
 		return
 	}

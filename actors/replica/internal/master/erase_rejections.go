@@ -27,6 +27,16 @@ import (
 //
 // The notes are fences in a session; see protocol.RejectionNotes. So they need no row of the actor, which may not exist.
 // They never expire: an idle partition, or a session in use, keeps a rejection for any length of time.
+//
+// A rejection from before level 5 has neither a note nor an origin. If the cluster may have one, the first erasure of each partition
+// also sends apply.EraseAllRejectionsMethod to every partition. The first such send to arrive erases all stored rejections
+// there. Later ones change nothing, but keep their erasures pending until that has happened.
+
+// The numbers of the fences in protocol.OldRejectionNotes.
+const (
+	sentToAll = 1
+	erasedAll = 2
+)
 
 // clockSlack allows for the difference between the clocks of two masters.
 const clockSlack = int64(time.Second)
@@ -40,30 +50,46 @@ func notesSession(id actors.ActorID) []byte {
 	return protocol.RejectionNotes(apply.ActorTag(id.Kind, id.Key))
 }
 
+// tracesRejections reports whether steps 1 and 2 are on. They start with the finalization, which every node has seen before
+// any erasure uses the level. So no node writes a rejection without them after all rejections were erased.
+func tracesRejections(env *shared.Env) bool { return feature.ErasedRejections.Finalized(env.Table()) }
+
+// mayHaveOldRejections reports whether the cluster, or the source of its backup, may have run at an earlier level.
+func mayHaveOldRejections(table *messages.Table) bool {
+	return !table.GetUpgrade().GetFromStart() || table.GetRestoredBackup() != ""
+}
+
+// addNote adds a note to the open entry. It returns false if the partition is known to have that note.
+func (rc *recorder) addNote(pt *apply.Partition, client []byte, number uint64) bool {
+	s := rc.sessions.get(pt, client)
+	if s.unreadable != nil {
+		return true
+	}
+	if s.Answers.Get(number) != nil {
+		return false
+	}
+	id := &messages.RequestID{Client: client, Sequence: number, LowWater: 1}
+	note := &messages.Turn{Request: id, Fenced: true, Offset: pt.Offset}
+	b := rc.pipeline.open
+	rc.sessions.addUncommitted(s, note, b)
+	rc.pipeline.addTurn(note)
+	b.bytes += turnOverhead
+	return true
+}
+
 // noteRejection adds the notes of a rejected atomic send to the open entry.
 func (rc *recorder) noteRejection(t *turn) {
-	if !rc.env.Writes(feature.ErasedRejections) {
+	if !tracesRejections(rc.env) {
 		return
 	}
-	client := notesSession(t.actor())
-	b := rc.pipeline.open
-	s := rc.sessions.get(t.pt, client)
 	for _, earlier := range t.Atomic.GetLocked() {
-		number := rc.env.Cfg.PartitionOf(earlier.GetKind(), earlier.GetKey())
-		if s.Answers.Get(number) != nil || s.unreadable != nil {
-			continue
-		}
-		id := &messages.RequestID{Client: client, Sequence: number, LowWater: 1}
-		note := &messages.Turn{Request: id, Fenced: true, Offset: t.pt.Offset}
-		rc.sessions.addUncommitted(s, note, b)
-		rc.pipeline.addTurn(note)
-		b.bytes += turnOverhead
+		rc.addNote(t.pt, notesSession(t.actor()), rc.env.Cfg.PartitionOf(earlier.GetKind(), earlier.GetKey()))
 	}
 }
 
 // withOrigin returns the answer of a prepared turn's next actor as the turn stores it.
 func (ts *transactions) withOrigin(p *preparedTurn, why *messages.Rejection) *messages.Rejection {
-	if !mayHaveData(why) || why.GetOrigin() != 0 || !ts.env.Writes(feature.ErasedRejections) {
+	if !mayHaveData(why) || why.GetOrigin() != 0 || !tracesRejections(ts.env) {
 		return why
 	}
 	next := p.row.GetSends()[0]
@@ -72,19 +98,30 @@ func (ts *transactions) withOrigin(p *preparedTurn, why *messages.Rejection) *me
 	return why
 }
 
-// sendsToEraseRejections returns the sends of step 3. They use the kind of subscriptions, whose keys can name a partition.
-// Master.completeErasures adds the time of the erasure.
+// sendsToEraseRejections returns the sends of step 3. Master.completeErasures adds the time of the erasure.
 func (rc *recorder) sendsToEraseRejections(a *activation) (sends []*messages.Send) {
+	if !rc.env.Writes(feature.ErasedRejections) {
+		return nil
+	}
 	notes := rc.sessions.get(a.pt, notesSession(a.ID))
 	if notes.unreadable != nil {
 		rc.env.Logger.Warn("damaged data hides which transactions an erased actor has rejected; their replies stay until they expire",
 			"partition", a.pt.Number, "error", notes.unreadable)
 	}
 	for _, p := range slices.Sorted(maps.Keys(maps.Collect(notes.Answers.All))) {
-		key := ring.CursorKey(p, "")
-		sends = append(sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: apply.EraseRejectionsMethod})
+		sends = append(sends, sendToPartition(p, apply.EraseRejectionsMethod))
+	}
+	if table := rc.env.Table(); mayHaveOldRejections(table) && rc.addNote(a.pt, protocol.OldRejectionNotes(), sentToAll) {
+		for p := range uint64(table.GetPartitionCount()) {
+			sends = append(sends, sendToPartition(p+1, apply.EraseAllRejectionsMethod))
+		}
 	}
 	return sends
+}
+
+// sendToPartition uses the kind of subscriptions, whose keys can name a partition.
+func sendToPartition(partition uint64, method string) *messages.Send {
+	return &messages.Send{Kind: actors.SubscriptionKind, Key: ring.CursorKey(partition, ""), Method: method}
 }
 
 // eraseRejections takes step 4. It waits for the transactions from before the erasure, whose rejections may be on their way.
@@ -105,7 +142,10 @@ func (m *Master) eraseRejections(t *turn) {
 		})
 		return
 	}
-	e := &messages.Turn{Kind: actors.SubscriptionKind, Key: t.actor().Key, Method: apply.EraseRejectionsMethod}
+	e := &messages.Turn{Kind: actors.SubscriptionKind, Key: t.actor().Key, Method: t.req.Call.GetMethod()}
+	if e.GetMethod() == apply.EraseAllRejectionsMethod && !m.recorder.addNote(t.pt, protocol.OldRejectionNotes(), erasedAll) {
+		e.Method = "" // only takes the send
+	}
 	m.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})
 	m.env.Wake()
 }

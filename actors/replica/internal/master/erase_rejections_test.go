@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -16,7 +18,7 @@ const closedText = "it is closed"
 func newLevel5Fixture(t *testing.T) *fixture {
 	f := newTransactionFixture(t)
 	f.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true}}
+		return &messages.Table{PartitionCount: 1, Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true}}
 	}
 	return f
 }
@@ -93,6 +95,73 @@ func TestErasureWaitsForRejectionOnItsWay(t *testing.T) {
 	f.ticks(3)
 	f.deliverAll()
 	f.wantErasedRejection(t, pay)
+}
+
+// upgradeToLevel5 gives the fixture a table at level 5 that the cluster was not created with.
+func (f *fixture) upgradeToLevel5() {
+	f.env.Cfg.Table = func() *messages.Table {
+		return &messages.Table{PartitionCount: 1, Level: ring.Level5, Upgrade: &messages.Upgrade{Finalized: ring.Level5}}
+	}
+}
+
+// restoreAtLevel5 gives the fixture the table of a new cluster with a restored backup.
+func (f *fixture) restoreAtLevel5() {
+	f.env.Cfg.Table = func() *messages.Table {
+		return &messages.Table{
+			PartitionCount: 1, RestoredBackup: "old", Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true},
+		}
+	}
+}
+
+func TestErasureReachesRejectionsFromBeforeLevel5(t *testing.T) {
+	for name, reachLevel5 := range map[string]func(*fixture){"upgrade": (*fixture).upgradeToLevel5, "restore": (*fixture).restoreAtLevel5} {
+		t.Run(name, func(t *testing.T) {
+			f := newTransactionFixture(t)
+			pay := keyed(moveOf("a", "b rejects", 0), 1)
+			f.call(pay)
+			f.deliverAll()
+			f.flush()
+			reachLevel5(f)
+			f.call(eraseOf("rejects"))
+			f.deliverAll()
+			f.wantErasedRejection(t, pay)
+		})
+	}
+}
+
+func TestOnlyTheFirstErasureRemovesOtherRejections(t *testing.T) {
+	f := newTransactionFixture(t)
+	f.upgradeToLevel5()
+	accepted := keyed(moveOf("c", "", 0), 2)
+	f.call(accepted)
+	f.call(eraseOf("first"))
+	first := f.inNetwork[0].Call
+	f.deliverAll()
+	pay := keyed(moveOf("a", "rejects", 0), 1)
+	f.call(pay)
+	f.deliverAll()
+	f.flush()
+	f.failOver()
+
+	f.call(eraseOf("second"))
+	if len(f.inNetwork) > 0 {
+		t.Errorf("the partition's second erasure sent %v", f.inNetwork[0].Call)
+	}
+	erasures := f.state.Erasures(f.state.Partitions()[0])
+	ofOtherPartition := proto.CloneOf(first)
+	ofOtherPartition.Request.Client = rows.SendSession(2)
+	if got := f.call(ofOtherPartition); got.GetCode() != messages.Code_CODE_OK || got.GetReplayed() {
+		t.Errorf("the first erasure of another partition got %v", got.Reply)
+	}
+	if after := f.state.Erasures(f.state.Partitions()[0]); !proto.Equal(after, erasures) {
+		t.Errorf("the first erasure of another partition started a purge: %v", after)
+	}
+	if got := f.call(pay); got.GetRejection().GetMessage() != closedText {
+		t.Errorf("a later rejection became %v", got.Reply)
+	}
+	if got := f.call(accepted); got.value() != 1 {
+		t.Errorf("a reply became %v", got.Reply)
+	}
 }
 
 func TestRejectionsHaveNoOriginBeforeLevel5(t *testing.T) {
