@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,6 +38,7 @@ type person = *typepb.Type
 var (
 	personSave   = actors.NewCommand[person, *wrapperspb.StringValue]("person", "Save")
 	personRefuse = actors.NewCommand[person, *emptypb.Empty]("person", "Refuse")
+	personRefer  = actors.NewCommand[*wrapperspb.StringValue, *emptypb.Empty]("person", "Refer")
 	personFail   = actors.NewCommand[*wrapperspb.StringValue, *emptypb.Empty]("person", "Fail")
 	personLeave  = actors.NewCommand[*wrapperspb.StringValue, *emptypb.Empty]("person", "Leave")
 	personExport = actors.NewTask[*wrapperspb.StringValue, *wrapperspb.StringValue]("person", "Export")
@@ -58,8 +60,12 @@ func people() *actors.Behavior {
 			personExport.Go(tx, name, personFail)
 			return name, nil
 		}),
-		actors.On(personRefuse, func(_ personTx, m person) (*emptypb.Empty, error) {
-			return nil, actors.Reject("refused", "%s", m.GetName())
+		actors.On(personRefuse, func(tx personTx, m person) (*emptypb.Empty, error) {
+			return nil, actors.Reject("refused", "%s", cmp.Or(m.GetName(), tx.State.GetName()))
+		}),
+		actors.On(personRefer, func(tx personTx, to text) (*emptypb.Empty, error) {
+			personRefuse.Send(tx, to.GetValue(), &typepb.Type{}, actors.Atomic())
+			return &emptypb.Empty{}, nil
 		}),
 		actors.On(personFail, func(personTx, text) (*emptypb.Empty, error) { return nil, errors.New("it always fails") }),
 		actors.On(personLeave, func(tx personTx, to text) (*emptypb.Empty, error) {
@@ -376,6 +382,41 @@ func TestErasureFollowsSplitsAndMoves(t *testing.T) {
 	e.erase(keys[1]) // its history names the sender
 	e.awaitPending()
 	e.must(errors.Join(second.Stop(within(t, time.Second)), e.Kill()))
+	if found := e.found(""); len(found) > 0 {
+		t.Errorf("the marker is in %v", found)
+	}
+}
+
+func TestErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	e := startEraser(t, 1, func(cfg *Config) {
+		cfg.Replicas = 1
+		cfg.level = new(uint32(ring.Level4))
+	})
+	keys := map[uint64]string{}
+	for i := 0; len(keys) < 2; i++ {
+		keys[ring.Partition("person", fmt.Sprint(i), 2)] = fmt.Sprint(i)
+	}
+	_, err := e.save(keys[2], marker, 0)
+	e.must(err)
+	_, err = personRefer.Call(t.Context(), e.Node("n1").Client(), keys[1], wrapperspb.String(keys[2]), actors.Idempotent("refer"))
+	if !strings.Contains(fmt.Sprint(err), marker) {
+		t.Fatalf("got %v, want a rejection with the marker", err)
+	}
+	if !e.erase(keys[2]).RejectionsStay {
+		t.Error("at level 4, the receipt does not say that rejections stay")
+	}
+	e.awaitPending()
+
+	e.setLevel("n1", nil)
+	e.must(errors.Join(e.Stop(t.Context(), "n1"), e.Restart(t.Context(), "n1")))
+	finalizeLevel5(t, e.Local)
+	if e.erase(keys[2]).RejectionsStay {
+		t.Error("at level 5, the receipt says that rejections stay")
+	}
+	e.awaitPending()
+	e.must(e.Kill())
 	if found := e.found(""); len(found) > 0 {
 		t.Errorf("the marker is in %v", found)
 	}

@@ -120,6 +120,17 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 	}
 }
 
+func finalizeLevel5(t *testing.T, l *Local) {
+	t.Helper()
+	waitFor(t, "level 5", func() bool {
+		request, _ := http.NewRequestWithContext(within(t, patience),
+			http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
+		request.Close = true
+		response, err := http.DefaultClient.Do(request)
+		return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level5)
+	})
+}
+
 // A cluster of any release keeps its level under the new program, can return to the old one,
 // and takes backups of level 5 only after its upgrade is finalized.
 func TestUpgradeToLevel5(t *testing.T) {
@@ -164,13 +175,7 @@ func TestUpgradeToLevel5(t *testing.T) {
 			!strings.Contains(err.Error(), "upgrade finalize") {
 			t.Errorf("restore at level %d: %v", old, err)
 		}
-		waitFor(t, "level 5", func() bool {
-			request, _ := http.NewRequestWithContext(within(t, patience),
-				http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
-			request.Close = true
-			response, err := http.DefaultClient.Do(request)
-			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level5)
-		})
+		finalizeLevel5(t, l)
 		for _, n := range l.Nodes() {
 			if marked := n.store.Identity().GetLevel(); marked != ring.Level5 {
 				t.Errorf("the store of %s has level %d, want 5", n.Name(), marked)

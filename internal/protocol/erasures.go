@@ -28,6 +28,8 @@ type ErasureReceipt struct {
 	Existed bool `json:"existed"`
 	// AllPartitions is set for a run that may have had a map. The erasure's sends then start one in every partition.
 	AllPartitions bool `json:"all_partitions,omitempty"`
+	// RejectionsStay is set if the cluster may have transactions, but its level can't erase the rejections in them.
+	RejectionsStay bool `json:"rejections_stay,omitempty"`
 	// Origins are the parent or source of a run, and Related its first children and forks, as KIND/ID. They may have
 	// its data, and are not erased. MoreRelated is set if the run may have had further children or forks.
 	Origins     []string `json:"origins,omitempty"`

@@ -168,6 +168,11 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 	if ec.warnOfOtherRuns(name, &result) {
 		rest = "; other runs may still have its data"
 	}
+	if result.RejectionsStay {
+		ec.env.Say("if %s has rejected transactions, their other actors keep its messages; "+
+			"run 'ringmaster upgrade finalize', then erase it again", name)
+		rest += "; its rejections of transactions may stay"
+	}
 	if !result.Existed {
 		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
 	}

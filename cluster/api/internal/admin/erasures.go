@@ -101,6 +101,7 @@ func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint3
 	if !e.supported() { // a master of an earlier release would only delete the actor
 		return nil, httpio.Conflict("erasure needs feature level 3; upgrade all nodes, then run 'ringmaster upgrade finalize'")
 	}
+	table := e.Table()
 	method := e.Kinds.LeftoverDeletion()
 	kind := e.Kinds.Get(id.Kind)
 	if kind != nil {
@@ -122,6 +123,7 @@ func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint3
 		return nil, httpio.PartitionProblem(httpio.ErrorOf(reply), partition, e.Names)
 	}
 	receipt := &protocol.ErasureReceipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}
+	receipt.RejectionsStay = feature.Transactions.Writable(table) && !feature.ErasedRejections.Writable(table)
 	if kind != nil && kind.Behavior != nil && runlist.IsWorkflow(kind.Behavior) {
 		describeRun(receipt, kind.Behavior, id.Key, read)
 	}
