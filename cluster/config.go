@@ -76,7 +76,8 @@ type Config struct {
 	// itself and nodes that start later. A DNS name may stand for several nodes, and is looked
 	// up again while one of them is missing. Default: none.
 	Join []string
-	// Expect is the number of nodes that form a new cluster, once, when they see each other.
+	// Expect is the number of nodes that form a new cluster, once, when they see each other. A new node
+	// first looks for a cluster at the addresses of Join, until one answers or all have failed.
 	// It has no effect on nodes that join or rejoin an existing cluster. Default: 1
 	// without Join; with Join 0, which never forms a cluster.
 	Expect int

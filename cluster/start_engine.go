@@ -73,10 +73,6 @@ func (p *parts) startEngine(o *opening) error {
 			p.feed.LinkChanged(nodeID, up)
 		},
 	})
-	// A node that expects only itself forms a cluster at its first tick, unless it knows of one by then.
-	if p.cfg.Expect == 1 && len(p.cfg.Join) > 0 && p.store.ClusterID() == "" {
-		p.members.AwaitCluster(introductionTimeout)
-	}
 	clocks := members.NewClockMonitor(o.clusterTime, p.gossip.Members, p.logger)
 	p.runner = runner.Start(runner.Config{
 		Loops: loops, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
@@ -160,7 +156,9 @@ func (p *parts) engineConfig(o *opening, loops []*loop.Loop, awake chan<- struct
 // tick advances the engine, and lets the other parts follow its route and table.
 func (p *parts) tick(clocks *members.ClockMonitor) {
 	p.memory.Tick()
-	p.engine.Tick()
+	if !p.looksForCluster() {
+		p.engine.Tick()
+	}
 	if p.members.Tick() {
 		p.keepName()
 	}
@@ -177,3 +175,7 @@ func (p *parts) tick(clocks *members.ClockMonitor) {
 	p.status.Tick(now)
 	p.backups.Tick(route, table)
 }
+
+// looksForCluster reports whether a new node waits for gossip's first search. At a tick, the engine could form a second
+// cluster.
+func (p *parts) looksForCluster() bool { return !p.gossip.Searched() && p.store.ClusterID() == "" }

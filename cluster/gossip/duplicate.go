@@ -74,8 +74,13 @@ func (g *Gossip) setIntroduced(err error) {
 	default:
 		g.copied = err
 		close(g.introduced)
+		g.mailbox.put(notice{kind: noticeIntroduced})
 	}
 }
+
+// Searched reports whether the first search for members has ended as [Gossip.Introduced] describes, and
+// [Config.Notify] has returned for each member that it found.
+func (g *Gossip) Searched() bool { return g.searched.Load() }
 
 // Introduced waits until a member has admitted this node, or until none of the nodes to
 // join was reachable. It returns an error that wraps ErrNodeIDTaken if this node's data

@@ -47,6 +47,8 @@ type Gossip struct {
 
 	// introduced is closed when a member has admitted this node, or none was reachable.
 	introduced chan struct{}
+	// searched is set after that, once Notify has had the members that were known by then.
+	searched atomic.Bool
 
 	// mu guards the following fields.
 	mu        sync.Mutex

@@ -26,6 +26,7 @@ const (
 	noticeAnswered
 	noticeConflict
 	noticeConflictError
+	noticeIntroduced
 )
 
 // mailbox passes notices to the goroutine that handles them. memberlist calls back while
@@ -101,6 +102,8 @@ func (g *Gossip) apply(n notice) Event {
 		g.suspectDuplicate(n.record.Member)
 	case noticeConflictError:
 		return Event{Kind: Trouble, Member: n.record.Member, Err: n.err}
+	case noticeIntroduced:
+		g.searched.Store(true)
 	}
 	return Event{}
 }

@@ -2,12 +2,10 @@ package members
 
 import (
 	"errors"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,9 +56,6 @@ func (d *Directory) GossipEvent(e gossip.Event) {
 	}
 	gone := m.State != gossip.Alive
 	d.parts.Engine.MemberEvent(node.Gossip{Member: memberOf(m), ClusterID: m.ClusterID, Expect: m.Expect, Gone: gone})
-	if !gone && m.ClusterID != "" {
-		sched.Notify(d.found)
-	}
 	switch {
 	case m.NodeID == d.self:
 	case !gone:
@@ -69,16 +64,6 @@ func (d *Directory) GossipEvent(e gossip.Event) {
 		d.parts.Links.Forget(m.NodeID)
 	default:
 		d.parts.Links.Check(m.NodeID)
-	}
-}
-
-// AwaitCluster waits until the engine has been told of a cluster, or until the timeout. Call it once, after Attach.
-func (d *Directory) AwaitCluster(timeout time.Duration) {
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	select {
-	case <-d.found:
-	case <-timer.C:
 	}
 }
 

@@ -31,8 +31,6 @@ type Directory struct {
 	// attached is closed when parts is set, or when it is clear that it never will be.
 	attached chan struct{}
 	parts    Parts
-	// found gets a signal after the engine has been told of a node that belongs to a cluster.
-	found chan struct{}
 	// route is the newest route whose members Tick has connected.
 	route *messages.Route
 }
@@ -51,7 +49,7 @@ type Parts struct {
 
 // New returns the directory of a node, given the table in its store, if any.
 func New(nodeID string, stored *messages.Table, logger *slog.Logger) *Directory {
-	return &Directory{self: nodeID, stored: stored, logger: logger, attached: make(chan struct{}), found: make(chan struct{}, 1)}
+	return &Directory{self: nodeID, stored: stored, logger: logger, attached: make(chan struct{})}
 }
 
 // Attach starts to pass events to the engine.
