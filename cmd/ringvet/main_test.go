@@ -4,9 +4,10 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Both ways to run it find a deed in this package and one in another.
@@ -14,10 +15,7 @@ func TestBothWaysToRun(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("builds and loads everything: make long")
 	}
-	ringvet := filepath.Join(t.TempDir(), "ringvet")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", ringvet, ".").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	ringvet := testkit.Build(t, "cmd/ringvet")
 	for name, command := range map[string][]string{
 		"alone":        {ringvet},
 		"under go vet": {"go", "vet", "-vettool=" + ringvet},

@@ -17,8 +17,8 @@ func (l *life) build() {
 		l.current, l.released, _ = strings.Cut(*programs, ",")
 		return
 	}
-	l.current = l.site.path("current")
-	testkit.Execute(l.t, testkit.Root, "go", "build", "-o", l.current, "./"+appFolder+"/program")
+	l.current = l.site.path("current") // a failure keeps it
+	testkit.BuildAt(l.t, appFolder+"/program", l.current)
 	if *only == "" {
 		l.released = testkit.OpenRelease(l.t, l.newestRelease()).Build(l.t, appFolder+"/program", appFolder)
 	}

@@ -30,8 +30,14 @@ func Execute(t testing.TB, dir, program string, args ...string) string {
 func Build(t testing.TB, pkg string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), path.Base(pkg))
-	Execute(t, "", "go", "build", "-o", program, Module+"/"+pkg)
+	BuildAt(t, pkg, program)
 	return program
+}
+
+// BuildAt is Build for a program that must outlast the test.
+func BuildAt(t testing.TB, pkg, program string) {
+	t.Helper()
+	Execute(t, "", "go", "build", "-o", program, Module+"/"+pkg)
 }
 
 // A Release is the source of a commit. Its directory is always the same, because that is part of the key in Go's build cache.
