@@ -204,6 +204,24 @@ func TestBootstrapJoinsExistingCluster(t *testing.T) {
 	}
 }
 
+func TestWaitingNodeNamesOtherExpectations(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	cfg.Expect = 3
+	first := startNode(t, cfg)
+	for name, expect := range map[string]int{"ada": 0, "bob": 4} {
+		other := testConfig(t)
+		other.Name, other.Expect = name, expect
+		other.Join = []string{first.GossipAddr()}
+		startNode(t, other)
+	}
+	const want = "3 nodes to form a cluster; gossip has found 2; ada has no --expect; bob has --expect 4"
+	waitFor(t, "the status "+want, func() bool {
+		s, err := first.status.Status(t.Context())
+		return err == nil && s.Waiting == want
+	})
+}
+
 // The first tick of these nodes comes before gossip has an answer.
 func TestLoneFounderLooksForAClusterFirst(t *testing.T) {
 	t.Parallel()

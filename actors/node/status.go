@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -67,13 +68,27 @@ func (r *root) waiting() string {
 	if r.cfg.Expect == 0 {
 		return "a cluster to join: gossip has found no member of one"
 	}
-	seen := 1
+	return r.waitingForFounders()
+}
+
+// waitingForFounders counts the nodes that can form a cluster, and names those whose flags can keep it from forming.
+func (r *root) waitingForFounders() string {
+	seen, differing := 1, []string{}
 	for id, g := range r.gossip {
-		if id != r.nodeID && !g.Gone && g.ClusterID == "" {
-			seen++
+		if id == r.nodeID || g.Gone || g.ClusterID != "" {
+			continue
+		}
+		if g.Expect == 0 {
+			differing = append(differing, fmt.Sprintf("; %s has no --expect", g.Member.GetName()))
+			continue
+		}
+		seen++
+		if g.Expect != r.cfg.Expect {
+			differing = append(differing, fmt.Sprintf("; %s has --expect %d", g.Member.GetName(), g.Expect))
 		}
 	}
-	return fmt.Sprintf("%d nodes to form a cluster; gossip has found %d", r.cfg.Expect, seen)
+	slices.Sort(differing)
+	return fmt.Sprintf("%d nodes to form a cluster; gossip has found %d%s", r.cfg.Expect, seen, strings.Join(differing, ""))
 }
 
 // withHealth calls then, on the loop, when the newest health is available. If the owner
