@@ -91,13 +91,21 @@ func (l *life) rotateBackupKey() {
 }
 
 func (l *life) restoreBackup() {
+	restore := l.backUpForRestore()
+	l.letWork(1)
+	restore()
+}
+
+// backUpForRestore writes a backup. Its result destroys the cluster, and restores that backup.
+func (l *life) backUpForRestore() (restore func()) {
 	kept := time.Now()
 	path := l.newBackup("--verify")
 	gone := time.Now()
-	l.letWork(1)
-	l.destroy()
-	l.ledger.goBack(kept, gone)
-	l.restore(path)
+	return func() {
+		l.destroy()
+		l.ledger.goBack(kept, gone)
+		l.restore(path)
+	}
 }
 
 // restoreArchive recovers a destroyed cluster to its recovery point, or to a moment shortly before.

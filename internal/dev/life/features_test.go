@@ -35,6 +35,7 @@ const (
 	transactionFeature = "transaction"
 	timerFeature       = "timer"
 	personalFeature    = "personal data"
+	forgetFeature      = "erasure by a handler"
 )
 
 var features = []feature{
@@ -61,7 +62,7 @@ var features = []feature{
 	{"workflow", regularly, completeOrder},
 	{"compensation", seldom, failOrder},
 	{personalFeature, seldom, enroll},
-	{"erasure by a handler", 10 * seldom, forget},
+	{forgetFeature, 10 * seldom, forget},
 }
 
 func deposit(u *use) error {

@@ -41,6 +41,7 @@ func (l *life) checkLaws() {
 	l.await("once: the delivery of all events", l.checkEvents)
 	l.checkCopies(c, exports)
 	l.await("erased", l.checkErased)
+	l.noteForgotten()
 	l.heal()
 	l.deleteOldData(c, exports)
 	l.await("flat", l.checkLevels)
@@ -167,16 +168,38 @@ func (l *life) checkEvents() error {
 
 // checkErased searches the files of all nodes and the newest backup. The mirrors equal the exports, which the ledger has checked.
 func (l *life) checkErased() error {
-	if len(l.secrets) == 0 {
+	search := func(secrets ...string) ([]string, error) {
+		files, err := l.filesWith(secrets...)
+		copies, copiesErr := remains.Find(nil, l.site.path(checkBackup), secrets...)
+		return append(files, copies...), errors.Join(err, copiesErr)
+	}
+	secrets := slices.Concat(l.secrets, l.forgotten)
+	if len(secrets) == 0 {
 		return nil
 	}
-	files, err := l.filesWith(l.secrets...)
-	copies, copiesErr := remains.Find(nil, l.site.path(checkBackup), l.secrets...)
-	files = append(files, copies...)
-	if len(files) > 0 {
-		return fmt.Errorf("one of %q is in %q", l.secrets, files)
+	files, err := search(secrets...)
+	if len(files) == 0 {
+		return err
 	}
-	return errors.Join(err, copiesErr)
+	for _, secret := range secrets {
+		if files, _ := search(secret); len(files) > 0 {
+			return fmt.Errorf("%s is in %q", secret, files)
+		}
+	}
+	return fmt.Errorf("an erased text was in %q", files)
+}
+
+// noteForgotten leaves this step's erasures by handlers to the next check, so that no step waits for a purge.
+func (l *life) noteForgotten() {
+	l.forgotten = nil
+	l.ledger.each(func(o *operation) {
+		if o.feature != forgetFeature || o.exposed || len(o.effects) == 0 {
+			return
+		}
+		if profile := o.effects[0]; profile.most == 0 && strings.HasPrefix(profile.actor.Key, cohort(l.step)) {
+			l.forgotten = append(l.forgotten, secretOf(o.id))
+		}
+	})
 }
 
 // filesWith returns the nodes' files that have one of the secrets.

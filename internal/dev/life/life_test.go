@@ -49,8 +49,8 @@ type life struct {
 	mirrors map[string]*mirror
 	// endpoints has the URL of each subscription.
 	endpoints map[string]string
-	// secrets are all erased texts.
-	secrets []string
+	// secrets are all texts that the operator has erased, and forgotten those that handlers erased in the previous step.
+	secrets, forgotten []string
 
 	coverage *coverage
 	levels   levels

@@ -46,6 +46,7 @@ func (l *life) addNode() string {
 	return node
 }
 
+// removeNode decommissions a node, which may be down.
 func (l *life) removeNode(node string) {
 	l.run("node", "decommission", node)
 	l.awaitStatus("that "+node+" has left", func(r *report) bool {
@@ -53,7 +54,9 @@ func (l *life) removeNode(node string) {
 		return r.Nodes == len(l.site.members)-1
 	})
 	l.site.members = l.site.without(node)
-	l.stop(node)
+	if l.site.PID(node) != 0 {
+		l.stop(node)
+	}
 	l.wipe(node)
 }
 
@@ -79,7 +82,7 @@ func (l *life) grow() {
 	l.heal()
 }
 
-// shrink starts to remove one node, thinks better of it, and removes another.
+// shrink starts to remove one node, thinks better of it, and removes another, which may be down.
 func (l *life) shrink() {
 	l.resize(max(len(l.site.members), membersMin+1))
 	spared := l.anyButFounder()
@@ -90,7 +93,12 @@ func (l *life) shrink() {
 		l.wipe(spared)
 		return
 	}
-	l.removeNode(l.anyButFounder())
+	node := l.anyButFounder()
+	if l.random.IntN(2) == 0 {
+		l.heal()
+		l.kill(node)
+	}
+	l.removeNode(node)
 }
 
 func (l *life) drain() {

@@ -37,8 +37,22 @@ func (l *life) tryUpgrade() {
 	l.restart(node)
 }
 
+// upgrade finalizes the upgrade. Half of all stories then restore a backup of the old release, or of mixed releases.
 func (l *life) upgrade() {
-	l.rollOut(func(d *deployment) { d.program = l.current })
+	backUpAfter := l.random.IntN(4) // upgraded nodes
+	restore := func() {}
+	for upgraded, node := range l.site.members {
+		if upgraded == backUpAfter && upgraded < 2 {
+			restore = l.backUpForRestore()
+		}
+		l.redeploy(func(d *deployment) { d.program = l.current })
+		l.restart(node)
+	}
+	l.finalize()
+	restore()
+}
+
+func (l *life) finalize() {
 	l.insist("upgrade", "finalize", "--yes")
 	l.await("the newest feature level", func() error {
 		var upgrade struct{ State string }
