@@ -35,7 +35,7 @@ func erasedAnswer(r *messages.Reply) answer {
 	if !left.GetReplyDropped() {
 		left.Code = messages.Code_CODE_REJECTED
 		left.Rejection = &messages.Rejection{
-			Code: r.GetRejection().GetCode(), Message: "the reason was erased with the actor",
+			Code: r.GetRejection().GetCode(), Message: "the reason was erased with an actor",
 		}
 	}
 	return answer{reply: left, erased: true}

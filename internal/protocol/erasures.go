@@ -24,7 +24,7 @@ type ErasureRequest struct {
 // ErasureReceipt is the response to an ErasureRequest whose erasure is committed.
 type ErasureReceipt struct {
 	Partition uint64 `json:"partition"`
-	// Existed is false if the actor had no state: it was deleted earlier, or the key is wrong.
+	// Existed is false if the actor had no state: it never had one, it was deleted earlier, or the key is wrong.
 	Existed bool `json:"existed"`
 	// AllPartitions is set for a run that may have had a map. The erasure's sends then start one in every partition.
 	AllPartitions bool `json:"all_partitions,omitempty"`

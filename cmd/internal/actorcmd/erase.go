@@ -174,7 +174,7 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 		rest += "; its rejections of transactions may stay"
 	}
 	if !result.Existed {
-		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
+		ec.env.Say("%s had no state: it never had one, it was deleted earlier, or the key is wrong", name)
 	}
 	if wait {
 		ec.env.Say("the erasure is committed; waiting until the nodes have removed the data from their files")

@@ -105,7 +105,7 @@ func (e *Erased) Forget(index uint64) {
 }
 
 // erasedRejection replaces the message of a rejection. Its code stays, because programs need it.
-const erasedRejection = "the reason was erased with the actor"
+const erasedRejection = "the reason was erased with an actor"
 
 // Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
