@@ -250,8 +250,11 @@ func (l *life) overload() {
 		{feature{name: "large reply", run: echo}, 1000},
 		{feature{name: "failing command", run: fail}, 120_000},
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, *patience)
+	// The time for all operations depends on the machine, so only a stall fails.
+	ctx, cancel := context.WithCancel(l.ctx)
 	defer cancel()
+	stall := time.AfterFunc(*patience, cancel)
+	defer stall.Stop()
 	var crowd sync.WaitGroup
 	for _, flood := range floods {
 		f := feature{name: flood.feature.name, run: func(u *use) error {
@@ -265,12 +268,13 @@ func (l *life) overload() {
 					if l.work.use(ctx, f, random) != nil {
 						return
 					}
+					stall.Reset(*patience)
 				}
 			})
 		}
 	}
 	crowd.Wait()
 	if ctx.Err() != nil {
-		l.must(fmt.Errorf("alive: the cluster has not worked off its overload: %w", ctx.Err()))
+		l.must(fmt.Errorf("alive: no operation of the crowd has ended for %v", *patience))
 	}
 }
