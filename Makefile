@@ -212,7 +212,8 @@ slow: ## run the tests that 'make test' leaves out for time
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
 
-builds: ## build the program for macOS and Windows
+builds: ## build the program as 'go install' does, and for macOS and Windows
+	$(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=windows $(GO) build -o /dev/null ./cmd/ringmaster
 
