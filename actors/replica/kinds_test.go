@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
@@ -66,9 +67,9 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 		newer = "B"
 	}
 	g.upgrade(newer, func(func()) {})
-	call := command(t, "x", "Redeem", 2, 1)
-	call.Kind = "coupon"
-	g.do(call)
+	redemption := command(t, "x", "Redeem", 2, 1)
+	redemption.Kind = "coupon"
+	g.do(redemption)
 	if got := g.masterNode(); got != newer {
 		t.Fatalf("%s is the master, and only %s serves coupons", got, newer)
 	}
@@ -100,14 +101,34 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 	})
 }
 
+// A node that has just started is linked before its replica answers.
+func TestNewKindWaitsForAReplicaThatStarts(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{})
+	g.until("a master", func() bool { return g.master() != nil })
+	newer := "A"
+	if g.masterNode() == newer {
+		newer = "B"
+	}
+	g.upgrade(newer, func(func()) {})
+	g.kill(newer)
+	g.ticks(60)
+	r := g.master()
+	r.env.Cfg.System.Root.Send(r.env.PID, &call.PeerChanged{Node: newer, Up: true})
+	redemption := command(t, "x", "Redeem", 2, 1)
+	redemption.Kind = "coupon"
+	if got := askMaster(g, redemption); got.GetCode() != messages.Code_CODE_NOT_MASTER {
+		t.Errorf("got %v, want the call to wait for the next master", got)
+	}
+}
+
 // Where no replica's node serves a kind, the caller hears which nodes do, and sends wait.
 func TestKindOfOtherNodes(t *testing.T) {
 	g := newGroup(t, 4, 3, Limits{})
 	g.until("a master", func() bool { return g.master() != nil })
 	g.upgrade("D", nil)
-	call := command(t, "x", "Redeem", 1, 1)
-	call.Kind = "coupon"
-	got := askMaster(g, call)
+	redemption := command(t, "x", "Redeem", 1, 1)
+	redemption.Kind = "coupon"
+	got := askMaster(g, redemption)
 	if want := "nD has it"; got.GetCode() != messages.Code_CODE_NOT_FOUND || !strings.Contains(got.GetMessage(), want) {
 		t.Errorf("got %v, want a refusal with %q", got, want)
 	}
@@ -115,13 +136,13 @@ func TestKindOfOtherNodes(t *testing.T) {
 	if !slices.Equal(refused(), []string{"coupon"}) {
 		t.Errorf("the master reports the refused kinds %q, want coupon", refused())
 	}
-	call.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: 1, LowWater: 1}
-	call.Cause = &messages.Cause{
+	redemption.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: 1, LowWater: 1}
+	redemption.Cause = &messages.Cause{
 		Cause: &messages.Cause_Delivery{
 			Delivery: &messages.Delivery{Source: 2, Sequence: 1, LowWater: 1, FromKind: "counter", FromKey: "y"},
 		},
 	}
-	if got := askMaster(g, call); got.GetCode() != messages.Code_CODE_OVERLOADED || got.GetRetryAfterMs() == 0 {
+	if got := askMaster(g, redemption); got.GetCode() != messages.Code_CODE_OVERLOADED || got.GetRetryAfterMs() == 0 {
 		t.Errorf("a send got %v, and has to wait", got)
 	}
 	delete(g.nodes["D"].host.node.Cfg.Behaviors, "coupon")

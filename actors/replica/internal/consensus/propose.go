@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -47,9 +49,10 @@ func (mb *Member) MasterNode() string { return mb.NodeOf(mb.raft.lead) }
 // NodeOf is the node of a replica; empty if it is unknown.
 func (mb *Member) NodeOf(replica uint64) string { return mb.roster.peers.node[replica] }
 
-// HasSuccessor reports whether a replica on a suitable node could take over.
+// HasSuccessor reports whether a replica on a suitable node could take over. Its node must be linked, but the replica need
+// not have answered yet: it may have just started.
 func (mb *Member) HasSuccessor(suits func(node string) bool) bool {
-	return mb.transfers.successor(suits) != 0
+	return slices.ContainsFunc(mb.roster.conf.voters(), func(id uint64) bool { return mb.transfers.maySucceed(id, suits) })
 }
 
 // TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node and kind. It

@@ -143,12 +143,17 @@ func (tr *transfers) successor(suits func(node string) bool) uint64 {
 	}
 	for i := range ids {
 		id := ids[(tries+i)%len(ids)]
-		node, nodes := tr.roster.peers.node[id], &tr.roster.nodes
-		if id != tr.env.ID && tr.roster.active(id) && !nodes.stopping[node] && !nodes.drained[node] && suits(node) {
+		if tr.roster.active(id) && tr.maySucceed(id, suits) {
 			return id
 		}
 	}
 	return 0
+}
+
+// maySucceed reports whether a voter is on another node that is suitable, linked, and may have masterships.
+func (tr *transfers) maySucceed(id uint64, suits func(node string) bool) bool {
+	node, nodes := tr.roster.peers.node[id], &tr.roster.nodes
+	return id != tr.env.ID && !tr.roster.unreachable(id) && !nodes.stopping[node] && !nodes.drained[node] && suits(node)
 }
 
 // startForKind starts a transfer to a node that suits one of the kinds, and returns that node and
