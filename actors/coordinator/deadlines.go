@@ -22,10 +22,8 @@ func (c *coordinator) onTick(m *call.Tick) {
 		c.resendOverdue()
 	}
 	c.inFlight.sweepLocal(func(*call.Request) bool { return false })
-	if probe := c.probe; probe != 0 && c.route.open() {
-		c.probe = 0 // the master is known: the probe becomes an ordinary request
-	} else if probe != 0 && c.tick >= c.probeEnd {
-		c.requeue(func(r *call.Request) bool { return r.Trail.Number == probe })
+	if c.probe != 0 {
+		c.checkProbe()
 	}
 	if c.backlog.len() > 0 {
 		c.backlog.expire(c.expireQueued)
@@ -36,6 +34,21 @@ func (c *coordinator) onTick(m *call.Tick) {
 	}
 	if c.cfg.Idle != nil {
 		*c.cfg.Idle = c.backlog.len()+len(c.inFlight.local)+len(c.inFlight.remote) == 0 && c.probe == 0
+	}
+}
+
+// checkProbe ends a probe that is needless or overdue.
+func (c *coordinator) checkProbe() {
+	probe := c.inFlight.remote[c.probe]
+	switch {
+	case c.route.open():
+		c.probe = 0 // the master is known: the probe becomes an ordinary request
+	case c.tick < c.probeEnd:
+	case probe.Call.GetCause().GetAtomic() != nil && !probe.Trail.Unsure:
+		// It waits as an ordinary request. Without the answer, its actor would stay locked until the partition has a master.
+		c.probe = 0
+	default:
+		c.requeue(func(r *call.Request) bool { return r == probe })
 	}
 }
 

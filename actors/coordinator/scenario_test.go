@@ -110,6 +110,9 @@ func (s *scenario) call(t *testing.T, d *datadriven.TestData) {
 	c.Query = d.HasArg("query")
 	c.Elsewhere = d.HasArg("elsewhere")
 	c.Relay = d.HasArg("relay")
+	if d.HasArg("atomic") {
+		c.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}}
+	}
 	d.MaybeScanArgs(t, "lag", &c.MaxLagMs)
 	c.Question = question(t, d)
 	if d.HasArg("timeout") {
