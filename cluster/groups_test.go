@@ -60,7 +60,7 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 	for _, r := range book.all[:48] {
 		var page *apitypes.TurnPage
 		var err error
-		waitFor(t, "the node's status to show the new replicas", func() bool {
+		waitFor(t, "the replicas of the ring owner's own splits to load", func() bool {
 			page, err = n.operations().Turns(t.Context(), r.Partition, actors.ActorID{Kind: r.Kind, Key: r.Key}, 0, 10)
 			return actors.CodeOf(err) != actors.CodeUnavailable
 		})

@@ -27,7 +27,8 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 	if err != nil {
 		return nil, err
 	}
-	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Role == apitypes.RoleNone {
+	// A replica that is missing, loading or stopped reports no committed entry.
+	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Commit == 0 {
 		return nil, &actors.Error{
 			Code: messages.Code_CODE_UNAVAILABLE, Partition: partition,
 			Message: fmt.Sprintf("this node has no log of partition %d; retry", partition),
