@@ -81,13 +81,19 @@ func (rn *runner) isSlow(a *activation) bool {
 
 // overtakes reports whether a query must not wait for its actor. An answer from the committed state decodes
 // all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node, many fast turns
-// happen to span a tick. The committed state of an expired actor can't answer a query.
+// happen to span a tick.
 func (rn *runner) overtakes(a *activation, query *call.Request) bool {
-	if !rn.isSlow(a) || rn.hasExpired(a) || query.Call.GetCause().GetLock() != nil {
+	if !rn.isSlow(a) || !rn.mayReadCommitted(a) || query.Call.GetCause().GetLock() != nil {
 		return false
 	}
 	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || (len(a.queue) == 1 && a.queue[0].req == query))
 	return !query.Evaluation || !lone || a.Started+1 < rn.env.Tick
+}
+
+// mayReadCommitted reports whether an actor's committed state can answer a query. That of an expired actor can't. Nor can
+// that of a subscription, whose deliverer must see each recorded turn; see recordSubscription.
+func (rn *runner) mayReadCommitted(a *activation) bool {
+	return a.ID.Kind != actors.SubscriptionKind && !rn.hasExpired(a)
 }
 
 // queryCommitted answers a query without waiting for the slow turn of its actor.
@@ -98,7 +104,7 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
-	if a.prepared != nil || rn.hasExpired(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req)) {
+	if a.prepared != nil || !rn.mayReadCommitted(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req)) {
 		return
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
