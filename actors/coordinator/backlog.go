@@ -69,6 +69,17 @@ func (b *backlog) take() *call.Request {
 	return r
 }
 
+// takeAfter is take for the first request with a higher number, if there is one.
+func (b *backlog) takeAfter(number uint64) *call.Request {
+	queued := b.queue[b.head:]
+	if i := slices.IndexFunc(queued, func(r *call.Request) bool { return r.Trail.Number > number }); i > 0 {
+		r := queued[i]
+		copy(queued[1:], queued[:i])
+		queued[0] = r
+	}
+	return b.take()
+}
+
 // expire removes the requests for which end returns true, in order.
 func (b *backlog) expire(end func(*call.Request) bool) {
 	kept := b.queue[:0]

@@ -53,6 +53,8 @@ type coordinator struct {
 	// request is queued again.
 	probe    uint64
 	probeEnd uint64
+	// overdueProbe is the number of the last probe, if that got no answer in time.
+	overdueProbe uint64
 	// pausedUntil is the tick until which the backlog waits for an overloaded replica.
 	pausedUntil uint64
 	// waitsAt is the node for whose window the coordinator waits, or empty. hasTurn lets it pass other waiting
@@ -294,7 +296,7 @@ func (c *coordinator) callsOf(node string) *actor.PID {
 	return pid
 }
 
-// sendQueued sends queued requests in order, as far as possible. While there is no master, the first request
+// sendQueued sends queued requests in order, as far as possible. While there is no master, one request
 // probes for the master.
 func (c *coordinator) sendQueued() {
 	for c.backlog.len() > 0 && c.canSend(c.backlog.first()) && c.fits(c.backlog.first()) {
@@ -316,7 +318,9 @@ func (c *coordinator) sendQueued() {
 		c.setTarget(node)
 		c.sendQueued()
 	case !c.full(node, c.backlog.first()):
-		r := c.backlog.take()
+		// The last probe may have reached the master, and wait there for a transaction whose atomic send is queued here.
+		r := c.backlog.takeAfter(c.overdueProbe)
+		c.overdueProbe = 0
 		c.probe, c.probeEnd = r.Trail.Number, c.tick+probeTicks
 		c.observe(Event{Kind: Probed, Request: r.Call.GetId(), Node: node})
 		c.send(r, node)

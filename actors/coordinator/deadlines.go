@@ -48,6 +48,7 @@ func (c *coordinator) checkProbe() {
 		// It waits as an ordinary request. Without the answer, its actor would stay locked until the partition has a master.
 		c.probe = 0
 	default:
+		c.overdueProbe = c.probe
 		c.requeue(func(r *call.Request) bool { return r == probe })
 	}
 }
