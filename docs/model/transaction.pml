@@ -24,6 +24,12 @@
 #ifndef READ_UNCHECKED
 #define READ_UNCHECKED 0
 #endif
+#ifndef HURRY_NOT_PASSED
+#define HURRY_NOT_PASSED 0
+#endif
+#ifndef READER_NEVER_HURRIES
+#define READER_NEVER_HURRIES 0
+#endif
 
 /* Transaction 0 visits the actors 0, 1 and 2. Transaction 1 visits 2 and 0. */
 #define actorAt(t, p) (t == 0 -> p : 2 - 2 * p)
@@ -44,6 +50,8 @@ typedef Actor {
   byte tx, attempt, position;
   /* In the master's memory: no delivery of the next send can run; the actor has a read lock. */
   bool unsent, readLock;
+  /* The next send has lost its patience. */
+  bool hurried;
   /* How often each transaction took effect here, and what the reader saw of that. */
   byte applied[TXS], seen[TXS]
 }
@@ -65,6 +73,10 @@ hidden byte i, j, result;
 #define nextSend(a) id(actor[a].tx, actor[a].attempt, actor[a].position + 1)
 #define runs(t, n, p) (actor[actorAt(t, p)].tx == t && actor[actorAt(t, p)].attempt == n)
 #define waits(t, a) (locked(a) && (began[t] < began[actor[a].tx] || ALWAYS_WAIT))
+#define meetsOlder(t, a) (locked(a) || actor[a].readLock && readerBegan < began[t])
+#define sender(t, p) actor[actorAt(t, (p - 1))]
+/* A late duplicate may have been sent without patience. */
+#define patient(t, n, p) (runs(t, n, (p - 1)) && !sender(t, p).hurried)
 #define decided(t) (actor[actorAt(t, last(t))].applied[t] > 0)
 
 inline prepare(t, n, p) {
@@ -91,7 +103,7 @@ inline decide(a) {
     outcome[actor[a].tx] = result;
     assert(result != CONFLICT || actor[a].tx != oldest || readerBegan < began[oldest]) /* the oldest never starts again */
   fi;
-  actor[a].tx = 0; actor[a].attempt = 0; actor[a].position = 0; actor[a].unsent = false
+  actor[a].tx = 0; actor[a].attempt = 0; actor[a].position = 0; actor[a].unsent = false; actor[a].hurried = false
 }
 
 /* A query waits for a prepared turn, so it sees each transaction that another actor may have shown. */
@@ -118,10 +130,11 @@ inline checkQueries() {
 #define arrives(t, n, p, accepts) \
   :: d_step { \
     sent[id(t, n, p)] && n >= low[t * ACTORS + p] && answer[id(t, n, p)] == NONE && !runs(t, n, p) && \
+    !(patient(t, n, p) && meetsOlder(t, actorAt(t, p))) && \
     !waits(t, actorAt(t, p)) && (reply[id(t, n, p)] == NONE || !locked(actorAt(t, p))) -> \
     low[t * ACTORS + p] = n; \
     if \
-    :: locked(actorAt(t, p)) || actor[actorAt(t, p)].readLock && readerBegan < began[t] -> \
+    :: meetsOlder(t, actorAt(t, p)) -> \
       logAnswer(id(t, n, p), CONFLICT); \
       answer[id(t, n, p)] = (CONFLICT_UNLOGGED -> NONE : CONFLICT) \
     :: else -> \
@@ -135,7 +148,16 @@ inline checkQueries() {
     checkQueries() \
   }
 
-#define receiver(t, p) arrives(t, 1, p, 0) arrives(t, 1, p, 1) arrives(t, 2, p, 0) arrives(t, 2, p, 1)
+/* A send hurries the younger transaction that it waits for. A hurried turn passes that on to its transaction's next turn. */
+#define hurries(t, p) \
+  :: d_step { \
+    sender(t, p).attempt > 0 && sender(t, p).tx == t && locked(actorAt(t, p)) && !actor[actorAt(t, p)].hurried && \
+    sent[id(t, sender(t, p).attempt, p)] && answer[id(t, sender(t, p).attempt, p)] == NONE && \
+    (began[t] < began[actor[actorAt(t, p)].tx] || actor[actorAt(t, p)].tx == t && sender(t, p).hurried && !HURRY_NOT_PASSED) -> \
+    actor[actorAt(t, p)].hurried = true \
+  }
+
+#define receiver(t, p) hurries(t, p) arrives(t, 1, p, 0) arrives(t, 1, p, 1) arrives(t, 2, p, 0) arrives(t, 2, p, 1)
 
 #define master(a) \
   :: d_step { locked(a) && (!sent[nextSend(a)] || actor[a].unsent) -> sent[nextSend(a)] = true; actor[a].unsent = false } \
@@ -147,7 +169,11 @@ inline checkQueries() {
   /* A new master has the log, and nothing else. A read lock that times out has the same effect. */ \
   :: d_step { \
     failovers > 0 -> failovers--; \
-    actor[a].readLock = false; actor[a].unsent = ABORT_AFTER_FAILOVER && locked(a) \
+    actor[a].readLock = false; actor[a].unsent = ABORT_AFTER_FAILOVER && locked(a); actor[a].hurried = locked(a) \
+  } \
+  :: d_step { \
+    !(readerLocked & 1 << a) && locked(a) && !actor[a].hurried && readerBegan < began[actor[a].tx] && !READER_NEVER_HURRIES -> \
+    actor[a].hurried = true \
   } \
   :: d_step { \
     !(readerLocked & 1 << a) && !locked(a) -> readerLocked = readerLocked | 1 << a; \
