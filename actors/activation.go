@@ -44,7 +44,7 @@ type Activation struct {
 	buckets Buckets
 	timers  map[string]*messages.Timer
 	// firing is valid during a turn that a timer caused.
-	firing *firing
+	firing *protocol.Firing
 	// recent are writes to buckets that the store does not include yet. cleared hides the store's
 	// entries, because the actor was deleted.
 	recent  map[entry]write

@@ -39,7 +39,7 @@ func (b *Behavior) ExpireAfter() time.Duration { return b.expireAfter }
 
 // expiryDue returns the time of the timer for a command that runs now.
 func (b *Behavior) expiryDue(now time.Time) int64 {
-	return nanos(now.Add(protocol.ExpiryDelay(b.expireAfter)))
+	return protocol.Nanos(now.Add(protocol.ExpiryDelay(b.expireAfter)))
 }
 
 // postponeExpiry moves the expiry timer, if necessary, so that a command keeps its actor for another period.
@@ -53,7 +53,7 @@ func (a *Activation) postponeExpiry(e *Effects, now time.Time) {
 		if timer != nil {
 			a.setExpiry(e, nil)
 		}
-	case timer.GetMethod() == b.expiryMethod && timer.GetDue() >= nanos(now.Add(b.expireAfter)):
+	case timer.GetMethod() == b.expiryMethod && timer.GetDue() >= protocol.Nanos(now.Add(b.expireAfter)):
 	case timer != nil, a.exists && (a.checkTaskUpgrade == nil || a.checkTaskUpgrade() == nil): // older releases don't know the timer
 		a.setExpiry(e, &messages.Timer{Method: b.expiryMethod, Due: b.expiryDue(now)})
 	}
@@ -66,7 +66,7 @@ func (a *Activation) adjustExpiry(e *Effects, now time.Time) {
 		a.postponeExpiry(e, now)
 	} else if timer.GetMethod() != b.expiryMethod {
 		due := time.Unix(0, timer.GetDue()).Add(b.expireAfter - protocol.ExpiryPeriod(timer))
-		a.setExpiry(e, &messages.Timer{Method: b.expiryMethod, Due: min(nanos(due), b.expiryDue(now))})
+		a.setExpiry(e, &messages.Timer{Method: b.expiryMethod, Due: min(protocol.Nanos(due), b.expiryDue(now))})
 	}
 }
 

@@ -3,7 +3,6 @@ package actors
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,7 +110,7 @@ func (t *turn) hasTimer(name string) bool {
 		}
 	}
 	timer, set := t.activation.timers[name]
-	if t.fired != nil && t.fired.GetName() == name && !repeats(timer) {
+	if t.fired != nil && t.fired.GetName() == name && !protocol.Repeats(timer) {
 		return false
 	}
 	return set
@@ -152,7 +151,7 @@ func (s *sendSpec) timer(now time.Time, method string, payload []byte) *messages
 	if due.IsZero() {
 		due = now.Add(s.after)
 	}
-	timer := &messages.Timer{Due: nanos(due), Method: method, Payload: payload, Every: int64(s.every)}
+	timer := &messages.Timer{Due: protocol.Nanos(due), Method: method, Payload: payload, Every: int64(s.every)}
 	if s.policy != nil {
 		timer.Policy, timer.MissedMax = s.policy.policy, uint32(s.policy.limit)
 	}
@@ -160,24 +159,11 @@ func (s *sendSpec) timer(now time.Time, method string, payload []byte) *messages
 		if !s.at.IsZero() || s.after > 0 {
 			timer.Due-- // the start itself may match the expression
 		}
-		timer.Due = series{cron: s.cron}.after(timer.GetDue())
+		timer.Due = protocol.NextRun(s.cron, timer.GetDue())
 		timer.Cron = s.cron.Expression()
 		timer.Zone = s.cron.Zone().String()
 	}
 	return timer
-}
-
-// nanos is a time in nanoseconds since 1970. Earlier times become 1, and times after 2262 the
-// highest value.
-func nanos(t time.Time) int64 {
-	const last = math.MaxInt64 / int64(time.Second)
-	switch seconds := t.Unix(); {
-	case seconds >= last:
-		return math.MaxInt64
-	case seconds < 0:
-		return 1
-	}
-	return max(t.UnixNano(), 1)
 }
 
 // freeName generates a name for an unnamed timer. The name differs from the name of the timer that
@@ -199,7 +185,7 @@ func (t *turn) timerCount() int {
 	if t.activation.timers[protocol.ExpiryTimer] != nil {
 		n--
 	}
-	if t.fired != nil && !repeats(t.activation.timers[t.fired.GetName()]) {
+	if t.fired != nil && !protocol.Repeats(t.activation.timers[t.fired.GetName()]) {
 		n-- // it fired, which moreTimers does not include
 	}
 	return n
@@ -237,12 +223,12 @@ func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	if timer == nil || timer.GetDue() != in.Fired.GetDue() {
 		return Effects{Stale: true}, false, nil
 	}
-	a.firing, err = firingOf(timer, in.Now.UnixNano())
+	a.firing, err = protocol.FiringOf(timer, in.Now.UnixNano())
 	if err != nil {
 		return Effects{}, false, failed(err, "timer %q of %s waits for a master that can read its schedule: %v", name, a.id, err)
 	}
-	if in.Fired.GetGiveUp() || a.firing.skip {
-		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{name: a.firing.next})}, false, nil
+	if in.Fired.GetGiveUp() || a.firing.Skip {
+		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{name: a.firing.Next})}, false, nil
 	}
 	if name == protocol.ExpiryTimer {
 		e, err = a.expire(timer, in.Now)
@@ -262,5 +248,5 @@ func (t *turn) advanceFiredTimer() {
 			return
 		}
 	}
-	t.putTimer(t.fired.GetName(), t.activation.firing.next)
+	t.putTimer(t.fired.GetName(), t.activation.firing.Next)
 }
