@@ -27,13 +27,13 @@ const (
 // turn ends with that rejection. If one fails, so does the turn. A receiver may add atomic sends of
 // its own. After a conflict with another transaction, the cluster runs the handlers again.
 //
-// Each actor except the last is locked until the transaction ends, so send to the busiest actor last.
+// Actors whose keys have the same tag transact in one commit. Otherwise each actor except the last
+// may be locked for several commits, so send to the busiest actor last.
 // An atomic send may overtake earlier sends that are not atomic.
 //
 // The turn fails if its transaction names an actor twice, exceeds [TransactionActorsMax] or
-// [TransactionBytesMax], or if the cluster is below feature level 4. The turns of timers and tasks
-// can't start a transaction; they can send a command that does, but other
-// turns may run before that command.
+// [TransactionBytesMax], or if the cluster is below feature level 4. Timers and the results of tasks
+// can start transactions from level 5 on; reports of progress can't.
 func Atomic() SendOption { return sendOption(func(s *sendSpec) { s.atomic = true }) }
 
 // addAtomic adds a send to the turn's transaction.
@@ -43,9 +43,8 @@ func (t *turn) addAtomic(to method, s *messages.Send) {
 		t.fail("send of %s.%s: Atomic is for commands; check the condition in a command that rejects", to.kind, to.name)
 	case s.GetIfRejected() != nil:
 		t.fail("send of %s.%s: an atomic send has no IfRejected: its rejection discards the sender's turn", to.kind, to.name)
-	case t.fired != nil || t.task != nil:
-		t.fail("send of %s.%s: the turn of a timer or task can't start a transaction; "+
-			"send a command to %s itself, and use Atomic in its handler", to.kind, to.name, t.actor)
+	case (t.fired != nil || t.task != nil) && !t.activation.allows(feature.TimerTransactions):
+		t.refuse(failed(nil, "transactions of timers and task results %s", protocol.NeedFinalizedUpgrade))
 	case t.atomic == nil && !t.activation.allows(feature.Transactions):
 		t.refuse(failed(nil, "transactions (actors.Atomic) %s", protocol.NeedFinalizedUpgrade))
 	}

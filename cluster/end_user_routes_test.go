@@ -147,6 +147,9 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 			ask(&messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}}),
 			ask(&messages.Question{Question: &messages.Question_Permits{Permits: &messages.AskPermits{}}}),
 			ask(&messages.Question{Question: &messages.Question_Changes{Changes: &messages.ReadChanges{}}}),
+			ask(&messages.Question{Question: &messages.Question_Hurry{Hurry: &messages.Hurry{}}}),
+			ask(&messages.Question{Question: &messages.Question_EnterGate{EnterGate: &messages.EnterGate{}}}),
+			ask(&messages.Question{Question: &messages.Question_LeaveGate{LeaveGate: &messages.LeaveGate{}}}),
 			ask(&messages.Question{Question: &messages.Question_Unlock{Unlock: &messages.ReadUnlock{
 				Actor: &messages.ActorName{Kind: "diary", Key: key},
 			}}}),

@@ -292,10 +292,16 @@ func TestReadTogetherChecksEachQuery(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(err), "only with read_state") {
 		t.Errorf("a failure on a link: %v", err)
 	}
-	unlock := &messages.Question{Question: &messages.Question_Unlock{Unlock: &messages.ReadUnlock{}}}
-	reply := submitCall(t, s.dial("admin"), &messages.Call{Question: unlock, Query: true, Partition: 1})
-	if reply.GetCode() != actors.CodeInvalid {
-		t.Errorf("a client ended a read lock: %v", reply)
+	for _, q := range []*messages.Question{
+		{Question: &messages.Question_Unlock{Unlock: &messages.ReadUnlock{}}},
+		{Question: &messages.Question_Hurry{Hurry: &messages.Hurry{}}},
+		{Question: &messages.Question_EnterGate{EnterGate: &messages.EnterGate{}}},
+		{Question: &messages.Question_LeaveGate{LeaveGate: &messages.LeaveGate{}}},
+	} {
+		reply := submitCall(t, s.dial("admin"), &messages.Call{Question: q, Query: true, Partition: 1})
+		if reply.GetCode() != actors.CodeInvalid {
+			t.Errorf("a client asked {%v}: %v", q, reply)
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ type archivedBank struct {
 
 func openArchivedBank(t *testing.T, accounts int) *archivedBank {
 	b := &archivedBank{}
-	b.invoiceShop = openShop(t, 1, cluster.Config{Partitions: 2, Behaviors: []*actors.Behavior{bank.Behavior()}})
+	b.invoiceShop = openShop(t, 1, cluster.Config{Partitions: 2, SeparateLogs: true, Behaviors: []*actors.Behavior{bank.Behavior()}})
 	for i := range accounts {
 		b.open(i)
 	}

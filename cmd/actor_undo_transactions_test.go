@@ -45,7 +45,7 @@ func openCoinGame(t *testing.T, nodes, wallets int) (g *coinGame, since string) 
 		coinsAdd.Send(tx, to.GetValue(), wrapperspb.Int64(9+g.bonus.Load()), actors.Atomic())
 		return add(tx, wrapperspb.Int64(-10))
 	}
-	g.invoiceShop = openShop(t, nodes, cluster.Config{Partitions: 4, Behaviors: []*actors.Behavior{
+	g.invoiceShop = openShop(t, nodes, cluster.Config{Partitions: 4, SeparateLogs: nodes == 1, Behaviors: []*actors.Behavior{
 		actors.Define("coins", actors.On(coinsPay, pay), actors.On(coinsAdd, add)), actors.Define("fees", actors.On(feesCollect, add)),
 	}})
 	for i := range wallets {
@@ -54,9 +54,11 @@ func openCoinGame(t *testing.T, nodes, wallets int) (g *coinGame, since string) 
 	return g, g.archive()
 }
 
-func (g *coinGame) transfer(from, to int) {
+func (g *coinGame) transfer(from, to int) { g.payKey(fmt.Sprint(from), fmt.Sprint(to)) }
+
+func (g *coinGame) payKey(from, to string) {
 	client := g.local.Nodes()[0].Client()
-	if _, err := coinsPay.Call(g.t.Context(), client, fmt.Sprint(from), wrapperspb.String(fmt.Sprint(to))); err != nil {
+	if _, err := coinsPay.Call(g.t.Context(), client, from, wrapperspb.String(to)); err != nil {
 		g.t.Error(err)
 	}
 }
@@ -95,6 +97,21 @@ func (g *coinGame) runUntil(command, text string, then func(interrupt func())) (
 
 func payPeriod(since string) string {
 	return " --method Pay --since " + since + " --until " + time.Now().UTC().Format(time.RFC3339Nano)
+}
+
+// Concurrent local transactions of one actor share their log entries.
+func TestUndoTellsLocalTransactionsApart(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	g, since := openCoinGame(t, 1, 3)
+	before := g.numbers()
+	var payers sync.WaitGroup
+	for i := range 30 {
+		payers.Go(func() { g.payKey(fmt.Sprint("{t}", i%3), fmt.Sprint("{t}", (i+1)%3)) })
+	}
+	payers.Wait()
+	g.expect("actor undo coins --yes"+payPeriod(since), 0, "transactions: undid 30$")
+	g.wantNumbers(before)
 }
 
 func TestUndoKeepsTransactionsWhole(t *testing.T) {

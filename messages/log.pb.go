@@ -818,7 +818,9 @@ type Turn struct {
 	Decides bool `protobuf:"varint,161,opt,name=decides,proto3" json:"decides,omitempty"`
 	// An entry that was committed before this turn ran, and that it depends on: the previous actor's
 	// prepared turn or, with decides, the next actor's answer.
-	After         *LogPosition `protobuf:"bytes,162,opt,name=after,proto3" json:"after,omitempty"`
+	After *LogPosition `protobuf:"bytes,162,opt,name=after,proto3" json:"after,omitempty"`
+	// Set in each turn of a local transaction. Written from level 5 on.
+	Local         *LocalPart `protobuf:"bytes,163,opt,name=local,proto3" json:"local,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1049,6 +1051,86 @@ func (x *Turn) GetAfter() *LogPosition {
 	return nil
 }
 
+func (x *Turn) GetLocal() *LocalPart {
+	if x != nil {
+		return x.Local
+	}
+	return nil
+}
+
+// LocalPart is what a turn knows of its local transaction: one whose actors share a group. Its turns are all in one
+// entry, from the last actor's to the first one's. None is prepared, and only the first actor's has a request ID.
+type LocalPart struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A random number that all its turns have.
+	Transaction uint64 `protobuf:"fixed64,1,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	// See PreparedTurn.sends. Empty at the last actor that ran.
+	Sends []*Send `protobuf:"bytes,2,rep,name=sends,proto3" json:"sends,omitempty"`
+	// Those of the atomic send that the turn handles.
+	Payload       []byte `protobuf:"bytes,3,opt,name=payload,proto3" json:"payload,omitempty"`
+	CorrelationId string `protobuf:"bytes,4,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LocalPart) Reset() {
+	*x = LocalPart{}
+	mi := &file_log_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocalPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocalPart) ProtoMessage() {}
+
+func (x *LocalPart) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocalPart.ProtoReflect.Descriptor instead.
+func (*LocalPart) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *LocalPart) GetTransaction() uint64 {
+	if x != nil {
+		return x.Transaction
+	}
+	return 0
+}
+
+func (x *LocalPart) GetSends() []*Send {
+	if x != nil {
+		return x.Sends
+	}
+	return nil
+}
+
+func (x *LocalPart) GetPayload() []byte {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
+func (x *LocalPart) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
 // PreparedTurn is a turn whose effects depend on its atomic sends. It is also a row. Until it is
 // decided, its actor runs nothing else.
 type PreparedTurn struct {
@@ -1072,7 +1154,7 @@ type PreparedTurn struct {
 
 func (x *PreparedTurn) Reset() {
 	*x = PreparedTurn{}
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1166,7 @@ func (x *PreparedTurn) String() string {
 func (*PreparedTurn) ProtoMessage() {}
 
 func (x *PreparedTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1179,7 @@ func (x *PreparedTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreparedTurn.ProtoReflect.Descriptor instead.
 func (*PreparedTurn) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{8}
+	return file_log_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreparedTurn) GetTurn() *Turn {
@@ -1167,14 +1249,17 @@ type AtomicSend struct {
 	// See Turn.after.
 	After *LogPosition `protobuf:"bytes,8,opt,name=after,proto3" json:"after,omitempty"`
 	// Unless it has an answer, the command does not run, and this becomes its answer.
-	GiveUp        *Rejection `protobuf:"bytes,9,opt,name=give_up,json=giveUp,proto3" json:"give_up,omitempty"`
+	GiveUp *Rejection `protobuf:"bytes,9,opt,name=give_up,json=giveUp,proto3" json:"give_up,omitempty"`
+	// Nothing older waits for the transaction, so the command may wait for an older lock, until a Hurry arrives. Sent
+	// from level 5 on.
+	Patient       bool `protobuf:"varint,10,opt,name=patient,proto3" json:"patient,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AtomicSend) Reset() {
 	*x = AtomicSend{}
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1271,7 @@ func (x *AtomicSend) String() string {
 func (*AtomicSend) ProtoMessage() {}
 
 func (x *AtomicSend) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1284,7 @@ func (x *AtomicSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AtomicSend.ProtoReflect.Descriptor instead.
 func (*AtomicSend) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{9}
+	return file_log_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AtomicSend) GetFromKind() string {
@@ -1265,6 +1350,13 @@ func (x *AtomicSend) GetGiveUp() *Rejection {
 	return nil
 }
 
+func (x *AtomicSend) GetPatient() bool {
+	if x != nil {
+		return x.Patient
+	}
+	return false
+}
+
 // Erasure is what a turn that erases its actor adds to a deletion.
 type Erasure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1276,7 +1368,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1380,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1393,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{10}
+	return file_log_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Erasure) GetSends() []*ErasedSend {
@@ -1324,7 +1416,7 @@ type ErasedSend struct {
 
 func (x *ErasedSend) Reset() {
 	*x = ErasedSend{}
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1428,7 @@ func (x *ErasedSend) String() string {
 func (*ErasedSend) ProtoMessage() {}
 
 func (x *ErasedSend) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1441,7 @@ func (x *ErasedSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasedSend.ProtoReflect.Descriptor instead.
 func (*ErasedSend) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{11}
+	return file_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ErasedSend) GetPartition() uint64 {
@@ -1389,7 +1481,7 @@ type Erasures struct {
 
 func (x *Erasures) Reset() {
 	*x = Erasures{}
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1493,7 @@ func (x *Erasures) String() string {
 func (*Erasures) ProtoMessage() {}
 
 func (x *Erasures) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1506,7 @@ func (x *Erasures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasures.ProtoReflect.Descriptor instead.
 func (*Erasures) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{12}
+	return file_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Erasures) GetNewest() int64 {
@@ -1449,7 +1541,7 @@ type Purges struct {
 
 func (x *Purges) Reset() {
 	*x = Purges{}
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1553,7 @@ func (x *Purges) String() string {
 func (*Purges) ProtoMessage() {}
 
 func (x *Purges) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1566,7 @@ func (x *Purges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Purges.ProtoReflect.Descriptor instead.
 func (*Purges) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{13}
+	return file_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Purges) GetPartitions() []*PartitionPurge {
@@ -1500,7 +1592,7 @@ type PartitionPurge struct {
 
 func (x *PartitionPurge) Reset() {
 	*x = PartitionPurge{}
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1604,7 @@ func (x *PartitionPurge) String() string {
 func (*PartitionPurge) ProtoMessage() {}
 
 func (x *PartitionPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1617,7 @@ func (x *PartitionPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionPurge.ProtoReflect.Descriptor instead.
 func (*PartitionPurge) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{14}
+	return file_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionPurge) GetPartition() uint64 {
@@ -1575,7 +1667,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1587,7 +1679,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1692,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{15}
+	return file_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Cause) GetCause() isCause_Cause {
@@ -1758,7 +1850,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +1862,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +1875,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{16}
+	return file_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Delivery) GetSource() uint64 {
@@ -1875,7 +1967,7 @@ type Compensation struct {
 
 func (x *Compensation) Reset() {
 	*x = Compensation{}
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +1979,7 @@ func (x *Compensation) String() string {
 func (*Compensation) ProtoMessage() {}
 
 func (x *Compensation) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +1992,7 @@ func (x *Compensation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Compensation.ProtoReflect.Descriptor instead.
 func (*Compensation) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{17}
+	return file_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Compensation) GetMethod() string {
@@ -1932,7 +2024,7 @@ type Fired struct {
 
 func (x *Fired) Reset() {
 	*x = Fired{}
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2036,7 @@ func (x *Fired) String() string {
 func (*Fired) ProtoMessage() {}
 
 func (x *Fired) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2049,7 @@ func (x *Fired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fired.ProtoReflect.Descriptor instead.
 func (*Fired) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{18}
+	return file_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Fired) GetName() string {
@@ -1995,7 +2087,7 @@ type WorkDone struct {
 
 func (x *WorkDone) Reset() {
 	*x = WorkDone{}
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2099,7 @@ func (x *WorkDone) String() string {
 func (*WorkDone) ProtoMessage() {}
 
 func (x *WorkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2112,7 @@ func (x *WorkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkDone.ProtoReflect.Descriptor instead.
 func (*WorkDone) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{19}
+	return file_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WorkDone) GetId() uint64 {
@@ -2059,7 +2151,7 @@ type TaskReport struct {
 
 func (x *TaskReport) Reset() {
 	*x = TaskReport{}
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2071,7 +2163,7 @@ func (x *TaskReport) String() string {
 func (*TaskReport) ProtoMessage() {}
 
 func (x *TaskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2176,7 @@ func (x *TaskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskReport.ProtoReflect.Descriptor instead.
 func (*TaskReport) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{20}
+	return file_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TaskReport) GetId() uint64 {
@@ -2130,7 +2222,7 @@ type TaskUpdate struct {
 
 func (x *TaskUpdate) Reset() {
 	*x = TaskUpdate{}
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2234,7 @@ func (x *TaskUpdate) String() string {
 func (*TaskUpdate) ProtoMessage() {}
 
 func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2247,7 @@ func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskUpdate.ProtoReflect.Descriptor instead.
 func (*TaskUpdate) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{21}
+	return file_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TaskUpdate) GetId() uint64 {
@@ -2226,7 +2318,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2330,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2343,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{22}
+	return file_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TaskState) GetAttempt() uint32 {
@@ -2324,7 +2416,7 @@ type BucketWrite struct {
 
 func (x *BucketWrite) Reset() {
 	*x = BucketWrite{}
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2336,7 +2428,7 @@ func (x *BucketWrite) String() string {
 func (*BucketWrite) ProtoMessage() {}
 
 func (x *BucketWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2349,7 +2441,7 @@ func (x *BucketWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketWrite.ProtoReflect.Descriptor instead.
 func (*BucketWrite) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{23}
+	return file_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BucketWrite) GetBucket() string {
@@ -2410,7 +2502,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2514,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2527,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{24}
+	return file_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Send) GetPartition() uint64 {
@@ -2545,7 +2637,7 @@ type TimerChange struct {
 
 func (x *TimerChange) Reset() {
 	*x = TimerChange{}
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2557,7 +2649,7 @@ func (x *TimerChange) String() string {
 func (*TimerChange) ProtoMessage() {}
 
 func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2570,7 +2662,7 @@ func (x *TimerChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
 func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{25}
+	return file_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TimerChange) GetName() string {
@@ -2622,7 +2714,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2726,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2739,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{26}
+	return file_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Timer) GetDue() int64 {
@@ -2718,7 +2810,7 @@ type Emitted struct {
 
 func (x *Emitted) Reset() {
 	*x = Emitted{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +2822,7 @@ func (x *Emitted) String() string {
 func (*Emitted) ProtoMessage() {}
 
 func (x *Emitted) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +2835,7 @@ func (x *Emitted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emitted.ProtoReflect.Descriptor instead.
 func (*Emitted) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Emitted) GetType() string {
@@ -2794,7 +2886,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2898,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2911,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Work) GetId() uint64 {
@@ -2946,7 +3038,7 @@ type EventRow struct {
 
 func (x *EventRow) Reset() {
 	*x = EventRow{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3050,7 @@ func (x *EventRow) String() string {
 func (*EventRow) ProtoMessage() {}
 
 func (x *EventRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3063,7 @@ func (x *EventRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRow.ProtoReflect.Descriptor instead.
 func (*EventRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EventRow) GetKind() string {
@@ -3053,7 +3145,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3157,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3170,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Delivered) GetPartition() uint64 {
@@ -3124,7 +3216,7 @@ type StateChange struct {
 
 func (x *StateChange) Reset() {
 	*x = StateChange{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3136,7 +3228,7 @@ func (x *StateChange) String() string {
 func (*StateChange) ProtoMessage() {}
 
 func (x *StateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3149,7 +3241,7 @@ func (x *StateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateChange.ProtoReflect.Descriptor instead.
 func (*StateChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StateChange) GetChange() isStateChange_Change {
@@ -3224,7 +3316,7 @@ type StateDelta struct {
 
 func (x *StateDelta) Reset() {
 	*x = StateDelta{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3236,7 +3328,7 @@ func (x *StateDelta) String() string {
 func (*StateDelta) ProtoMessage() {}
 
 func (x *StateDelta) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3341,7 @@ func (x *StateDelta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDelta.ProtoReflect.Descriptor instead.
 func (*StateDelta) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StateDelta) GetPrefix() uint64 {
@@ -3286,7 +3378,7 @@ type ActorRow struct {
 
 func (x *ActorRow) Reset() {
 	*x = ActorRow{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3390,7 @@ func (x *ActorRow) String() string {
 func (*ActorRow) ProtoMessage() {}
 
 func (x *ActorRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3403,7 @@ func (x *ActorRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorRow.ProtoReflect.Descriptor instead.
 func (*ActorRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ActorRow) GetState() []byte {
@@ -3349,7 +3441,7 @@ type SessionRow struct {
 
 func (x *SessionRow) Reset() {
 	*x = SessionRow{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3361,7 +3453,7 @@ func (x *SessionRow) String() string {
 func (*SessionRow) ProtoMessage() {}
 
 func (x *SessionRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3466,7 @@ func (x *SessionRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRow.ProtoReflect.Descriptor instead.
 func (*SessionRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SessionRow) GetTouched() int64 {
@@ -3427,7 +3519,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3439,7 +3531,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3452,7 +3544,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Answer) GetSequence() uint64 {
@@ -3593,7 +3685,7 @@ type AppliedRow struct {
 
 func (x *AppliedRow) Reset() {
 	*x = AppliedRow{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3697,7 @@ func (x *AppliedRow) String() string {
 func (*AppliedRow) ProtoMessage() {}
 
 func (x *AppliedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3710,7 @@ func (x *AppliedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRow.ProtoReflect.Descriptor instead.
 func (*AppliedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AppliedRow) GetIndex() uint64 {
@@ -3831,7 +3923,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3843,7 +3935,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3856,7 +3948,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LogMark) GetIndex() uint64 {
@@ -3894,7 +3986,7 @@ type LogSplit struct {
 
 func (x *LogSplit) Reset() {
 	*x = LogSplit{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3906,7 +3998,7 @@ func (x *LogSplit) String() string {
 func (*LogSplit) ProtoMessage() {}
 
 func (x *LogSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4011,7 @@ func (x *LogSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
 func (*LogSplit) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LogSplit) GetIndex() uint64 {
@@ -3961,7 +4053,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4065,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4078,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -4016,7 +4108,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4028,7 +4120,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4041,7 +4133,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -4078,7 +4170,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4090,7 +4182,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4103,7 +4195,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -4135,7 +4227,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4147,7 +4239,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4160,7 +4252,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -4212,7 +4304,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4316,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4329,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -4307,7 +4399,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4319,7 +4411,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4332,7 +4424,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -4355,7 +4447,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +4459,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +4472,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -4408,7 +4500,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4420,7 +4512,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4433,7 +4525,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -4475,7 +4567,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4579,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4592,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{47}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -4570,7 +4662,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +4674,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +4687,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{48}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -4622,7 +4714,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4634,7 +4726,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4647,7 +4739,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -4700,7 +4792,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +4804,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +4817,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{50}
+	return file_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -4806,7 +4898,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4818,7 +4910,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4831,7 +4923,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{51}
+	return file_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Table) GetClusterId() string {
@@ -4982,7 +5074,7 @@ type PausedWork struct {
 
 func (x *PausedWork) Reset() {
 	*x = PausedWork{}
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5086,7 @@ func (x *PausedWork) String() string {
 func (*PausedWork) ProtoMessage() {}
 
 func (x *PausedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5099,7 @@ func (x *PausedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
 func (*PausedWork) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{52}
+	return file_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PausedWork) GetClasses() []string {
@@ -5048,7 +5140,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5152,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5165,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{53}
+	return file_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -5115,7 +5207,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5127,7 +5219,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5232,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{54}
+	return file_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -5191,7 +5283,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5203,7 +5295,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5216,7 +5308,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{55}
+	return file_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -5260,7 +5352,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5364,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5377,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{56}
+	return file_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -5344,7 +5436,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5356,7 +5448,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5369,7 +5461,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{57}
+	return file_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Member) GetNodeId() string {
@@ -5502,7 +5594,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[58]
+	mi := &file_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5514,7 +5606,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[58]
+	mi := &file_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5527,7 +5619,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{58}
+	return file_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -5631,7 +5723,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\x8a\b\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xb8\b\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5661,8 +5753,14 @@ const file_log_proto_rawDesc = "" +
 	"\x04feed\x18\x96\x01 \x01(\v2\x16.ringmaster.FeedUpdateR\x04feed\x125\n" +
 	"\bprepared\x18\xa0\x01 \x01(\v2\x18.ringmaster.PreparedTurnR\bprepared\x12\x19\n" +
 	"\adecides\x18\xa1\x01 \x01(\bR\adecides\x12.\n" +
-	"\x05after\x18\xa2\x01 \x01(\v2\x17.ringmaster.LogPositionR\x05afterJ\x04\b\n" +
-	"\x10\x14\"\xaf\x02\n" +
+	"\x05after\x18\xa2\x01 \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12,\n" +
+	"\x05local\x18\xa3\x01 \x01(\v2\x15.ringmaster.LocalPartR\x05localJ\x04\b\n" +
+	"\x10\x14\"\x96\x01\n" +
+	"\tLocalPart\x12 \n" +
+	"\vtransaction\x18\x01 \x01(\x06R\vtransaction\x12&\n" +
+	"\x05sends\x18\x02 \x03(\v2\x10.ringmaster.SendR\x05sends\x12\x18\n" +
+	"\apayload\x18\x03 \x01(\fR\apayload\x12%\n" +
+	"\x0ecorrelation_id\x18\x04 \x01(\tR\rcorrelationId\"\xaf\x02\n" +
 	"\fPreparedTurn\x12$\n" +
 	"\x04turn\x18\x01 \x01(\v2\x10.ringmaster.TurnR\x04turn\x12<\n" +
 	"\x0ecanceled_tasks\x18\x02 \x03(\v2\x15.ringmaster.TaskLabelR\rcanceledTasks\x12&\n" +
@@ -5670,7 +5768,7 @@ const file_log_proto_rawDesc = "" +
 	"\arequest\x18\x04 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x14\n" +
 	"\x05began\x18\x05 \x01(\x03R\x05began\x12.\n" +
 	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
-	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xd0\x02\n" +
+	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xea\x02\n" +
 	"\n" +
 	"AtomicSend\x12\x1b\n" +
 	"\tfrom_kind\x18\x01 \x01(\tR\bfromKind\x12\x19\n" +
@@ -5681,7 +5779,9 @@ const file_log_proto_rawDesc = "" +
 	"\x04rest\x18\x06 \x03(\v2\x10.ringmaster.SendR\x04rest\x12\x14\n" +
 	"\x05began\x18\a \x01(\x03R\x05began\x12-\n" +
 	"\x05after\x18\b \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12.\n" +
-	"\agive_up\x18\t \x01(\v2\x15.ringmaster.RejectionR\x06giveUp\"7\n" +
+	"\agive_up\x18\t \x01(\v2\x15.ringmaster.RejectionR\x06giveUp\x12\x18\n" +
+	"\apatient\x18\n" +
+	" \x01(\bR\apatient\"7\n" +
 	"\aErasure\x12,\n" +
 	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\\\n" +
 	"\n" +
@@ -6076,7 +6176,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -6088,153 +6188,156 @@ var file_log_proto_goTypes = []any{
 	(*RestoreProgress)(nil), // 7: ringmaster.RestoreProgress
 	(*RestoredEvents)(nil),  // 8: ringmaster.RestoredEvents
 	(*Turn)(nil),            // 9: ringmaster.Turn
-	(*PreparedTurn)(nil),    // 10: ringmaster.PreparedTurn
-	(*AtomicSend)(nil),      // 11: ringmaster.AtomicSend
-	(*Erasure)(nil),         // 12: ringmaster.Erasure
-	(*ErasedSend)(nil),      // 13: ringmaster.ErasedSend
-	(*Erasures)(nil),        // 14: ringmaster.Erasures
-	(*Purges)(nil),          // 15: ringmaster.Purges
-	(*PartitionPurge)(nil),  // 16: ringmaster.PartitionPurge
-	(*Cause)(nil),           // 17: ringmaster.Cause
-	(*Delivery)(nil),        // 18: ringmaster.Delivery
-	(*Compensation)(nil),    // 19: ringmaster.Compensation
-	(*Fired)(nil),           // 20: ringmaster.Fired
-	(*WorkDone)(nil),        // 21: ringmaster.WorkDone
-	(*TaskReport)(nil),      // 22: ringmaster.TaskReport
-	(*TaskUpdate)(nil),      // 23: ringmaster.TaskUpdate
-	(*TaskState)(nil),       // 24: ringmaster.TaskState
-	(*BucketWrite)(nil),     // 25: ringmaster.BucketWrite
-	(*Send)(nil),            // 26: ringmaster.Send
-	(*TimerChange)(nil),     // 27: ringmaster.TimerChange
-	(*Timer)(nil),           // 28: ringmaster.Timer
-	(*Emitted)(nil),         // 29: ringmaster.Emitted
-	(*Work)(nil),            // 30: ringmaster.Work
-	(*EventRow)(nil),        // 31: ringmaster.EventRow
-	(*Delivered)(nil),       // 32: ringmaster.Delivered
-	(*StateChange)(nil),     // 33: ringmaster.StateChange
-	(*StateDelta)(nil),      // 34: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 35: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 36: ringmaster.SessionRow
-	(*Answer)(nil),          // 37: ringmaster.Answer
-	(*AppliedRow)(nil),      // 38: ringmaster.AppliedRow
-	(*LogMark)(nil),         // 39: ringmaster.LogMark
-	(*LogSplit)(nil),        // 40: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 41: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 42: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 43: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 44: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 45: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 46: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 47: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 48: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 49: ringmaster.Identity
-	(*Acquaintances)(nil),   // 50: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 51: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 52: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 53: ringmaster.Table
-	(*PausedWork)(nil),      // 54: ringmaster.PausedWork
-	(*Upgrade)(nil),         // 55: ringmaster.Upgrade
-	(*Standing)(nil),        // 56: ringmaster.Standing
-	(*FormerMember)(nil),    // 57: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 58: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 59: ringmaster.Member
-	(*Assignment)(nil),      // 60: ringmaster.Assignment
-	(Abort)(0),              // 61: ringmaster.Abort
-	(*IndexChange)(nil),     // 62: ringmaster.IndexChange
-	(*FeedUpdate)(nil),      // 63: ringmaster.FeedUpdate
-	(*LogPosition)(nil),     // 64: ringmaster.LogPosition
-	(*TaskLabel)(nil),       // 65: ringmaster.TaskLabel
-	(*ActorName)(nil),       // 66: ringmaster.ActorName
-	(*ReadLock)(nil),        // 67: ringmaster.ReadLock
-	(*FeedBacklog)(nil),     // 68: ringmaster.FeedBacklog
+	(*LocalPart)(nil),       // 10: ringmaster.LocalPart
+	(*PreparedTurn)(nil),    // 11: ringmaster.PreparedTurn
+	(*AtomicSend)(nil),      // 12: ringmaster.AtomicSend
+	(*Erasure)(nil),         // 13: ringmaster.Erasure
+	(*ErasedSend)(nil),      // 14: ringmaster.ErasedSend
+	(*Erasures)(nil),        // 15: ringmaster.Erasures
+	(*Purges)(nil),          // 16: ringmaster.Purges
+	(*PartitionPurge)(nil),  // 17: ringmaster.PartitionPurge
+	(*Cause)(nil),           // 18: ringmaster.Cause
+	(*Delivery)(nil),        // 19: ringmaster.Delivery
+	(*Compensation)(nil),    // 20: ringmaster.Compensation
+	(*Fired)(nil),           // 21: ringmaster.Fired
+	(*WorkDone)(nil),        // 22: ringmaster.WorkDone
+	(*TaskReport)(nil),      // 23: ringmaster.TaskReport
+	(*TaskUpdate)(nil),      // 24: ringmaster.TaskUpdate
+	(*TaskState)(nil),       // 25: ringmaster.TaskState
+	(*BucketWrite)(nil),     // 26: ringmaster.BucketWrite
+	(*Send)(nil),            // 27: ringmaster.Send
+	(*TimerChange)(nil),     // 28: ringmaster.TimerChange
+	(*Timer)(nil),           // 29: ringmaster.Timer
+	(*Emitted)(nil),         // 30: ringmaster.Emitted
+	(*Work)(nil),            // 31: ringmaster.Work
+	(*EventRow)(nil),        // 32: ringmaster.EventRow
+	(*Delivered)(nil),       // 33: ringmaster.Delivered
+	(*StateChange)(nil),     // 34: ringmaster.StateChange
+	(*StateDelta)(nil),      // 35: ringmaster.StateDelta
+	(*ActorRow)(nil),        // 36: ringmaster.ActorRow
+	(*SessionRow)(nil),      // 37: ringmaster.SessionRow
+	(*Answer)(nil),          // 38: ringmaster.Answer
+	(*AppliedRow)(nil),      // 39: ringmaster.AppliedRow
+	(*LogMark)(nil),         // 40: ringmaster.LogMark
+	(*LogSplit)(nil),        // 41: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 42: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 43: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 44: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 45: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 46: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 47: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 48: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 49: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 50: ringmaster.Identity
+	(*Acquaintances)(nil),   // 51: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 52: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 53: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 54: ringmaster.Table
+	(*PausedWork)(nil),      // 55: ringmaster.PausedWork
+	(*Upgrade)(nil),         // 56: ringmaster.Upgrade
+	(*Standing)(nil),        // 57: ringmaster.Standing
+	(*FormerMember)(nil),    // 58: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 59: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 60: ringmaster.Member
+	(*Assignment)(nil),      // 61: ringmaster.Assignment
+	(Abort)(0),              // 62: ringmaster.Abort
+	(*IndexChange)(nil),     // 63: ringmaster.IndexChange
+	(*FeedUpdate)(nil),      // 64: ringmaster.FeedUpdate
+	(*LogPosition)(nil),     // 65: ringmaster.LogPosition
+	(*TaskLabel)(nil),       // 66: ringmaster.TaskLabel
+	(*ActorName)(nil),       // 67: ringmaster.ActorName
+	(*ReadLock)(nil),        // 68: ringmaster.ReadLock
+	(*FeedBacklog)(nil),     // 69: ringmaster.FeedBacklog
 }
 var file_log_proto_depIdxs = []int32{
-	61, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
+	62, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
 	9,  // 1: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	62, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
-	32, // 3: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	63, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	33, // 3: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 4: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 5: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
 	2,  // 6: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	33, // 7: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	34, // 7: ringmaster.Turn.state:type_name -> ringmaster.StateChange
 	4,  // 8: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	25, // 9: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	26, // 10: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	27, // 11: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	29, // 12: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	30, // 13: ringmaster.Turn.works:type_name -> ringmaster.Work
-	17, // 14: ringmaster.Turn.cause:type_name -> ringmaster.Cause
-	12, // 15: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
-	63, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
-	10, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
-	64, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
-	9,  // 19: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
-	65, // 20: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
-	26, // 21: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
-	2,  // 22: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
-	3,  // 23: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
-	66, // 24: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
-	26, // 25: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
-	64, // 26: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
-	4,  // 27: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
-	13, // 28: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
-	13, // 29: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
-	16, // 30: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
-	18, // 31: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	20, // 32: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	21, // 33: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	22, // 34: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
-	23, // 35: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
-	11, // 36: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
-	67, // 37: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
-	19, // 38: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	4,  // 39: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
-	4,  // 40: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
-	4,  // 41: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
-	4,  // 42: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	4,  // 43: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
-	19, // 44: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 45: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 46: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	28, // 47: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 48: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 49: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	19, // 50: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 51: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	24, // 52: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	34, // 53: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	37, // 54: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 55: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	32, // 56: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	41, // 57: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	48, // 58: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 59: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	40, // 60: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	14, // 61: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	68, // 62: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
-	39, // 63: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
-	43, // 64: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	48, // 65: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	48, // 66: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	52, // 67: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	51, // 68: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	53, // 69: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	59, // 70: ringmaster.Table.members:type_name -> ringmaster.Member
-	60, // 71: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	56, // 72: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	57, // 73: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	58, // 74: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	55, // 75: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	54, // 76: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 77: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	60, // 78: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	48, // 79: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	48, // 80: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	81, // [81:81] is the sub-list for method output_type
-	81, // [81:81] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	26, // 9: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	27, // 10: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	28, // 11: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	30, // 12: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	31, // 13: ringmaster.Turn.works:type_name -> ringmaster.Work
+	18, // 14: ringmaster.Turn.cause:type_name -> ringmaster.Cause
+	13, // 15: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
+	64, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
+	11, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
+	65, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
+	10, // 19: ringmaster.Turn.local:type_name -> ringmaster.LocalPart
+	27, // 20: ringmaster.LocalPart.sends:type_name -> ringmaster.Send
+	9,  // 21: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
+	66, // 22: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
+	27, // 23: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
+	2,  // 24: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
+	3,  // 25: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
+	67, // 26: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
+	27, // 27: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
+	65, // 28: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
+	4,  // 29: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
+	14, // 30: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
+	14, // 31: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
+	17, // 32: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
+	19, // 33: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	21, // 34: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	22, // 35: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	23, // 36: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	24, // 37: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	12, // 38: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
+	68, // 39: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
+	20, // 40: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 41: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 42: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 43: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 44: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	4,  // 45: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	20, // 46: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 47: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 48: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	29, // 49: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 50: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 51: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	20, // 52: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 53: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	25, // 54: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	35, // 55: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	38, // 56: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 57: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	33, // 58: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	42, // 59: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	49, // 60: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 61: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	41, // 62: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	15, // 63: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
+	69, // 64: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	40, // 65: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
+	44, // 66: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	49, // 67: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	49, // 68: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	53, // 69: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	52, // 70: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	54, // 71: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	60, // 72: ringmaster.Table.members:type_name -> ringmaster.Member
+	61, // 73: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	57, // 74: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	58, // 75: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	59, // 76: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	56, // 77: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	55, // 78: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 79: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	61, // 80: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	49, // 81: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	49, // 82: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	83, // [83:83] is the sub-list for method output_type
+	83, // [83:83] is the sub-list for method input_type
+	83, // [83:83] is the sub-list for extension type_name
+	83, // [83:83] is the sub-list for extension extendee
+	0,  // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -6245,7 +6348,7 @@ func file_log_proto_init() {
 	file_ringmaster_feed_proto_init()
 	file_ringmaster_index_proto_init()
 	file_ringmaster_transaction_proto_init()
-	file_log_proto_msgTypes[15].OneofWrappers = []any{
+	file_log_proto_msgTypes[16].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),
 		(*Cause_Work)(nil),
@@ -6254,8 +6357,8 @@ func file_log_proto_init() {
 		(*Cause_Atomic)(nil),
 		(*Cause_Lock)(nil),
 	}
-	file_log_proto_msgTypes[22].OneofWrappers = []any{}
-	file_log_proto_msgTypes[31].OneofWrappers = []any{
+	file_log_proto_msgTypes[23].OneofWrappers = []any{}
+	file_log_proto_msgTypes[32].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),
 		(*StateChange_Delta)(nil),
@@ -6266,7 +6369,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

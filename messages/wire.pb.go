@@ -629,6 +629,9 @@ type Question struct {
 	//	*Question_Changes
 	//	*Question_Together
 	//	*Question_Unlock
+	//	*Question_Hurry
+	//	*Question_EnterGate
+	//	*Question_LeaveGate
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -788,6 +791,33 @@ func (x *Question) GetUnlock() *ReadUnlock {
 	return nil
 }
 
+func (x *Question) GetHurry() *Hurry {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Hurry); ok {
+			return x.Hurry
+		}
+	}
+	return nil
+}
+
+func (x *Question) GetEnterGate() *EnterGate {
+	if x != nil {
+		if x, ok := x.Question.(*Question_EnterGate); ok {
+			return x.EnterGate
+		}
+	}
+	return nil
+}
+
+func (x *Question) GetLeaveGate() *LeaveGate {
+	if x != nil {
+		if x, ok := x.Question.(*Question_LeaveGate); ok {
+			return x.LeaveGate
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -857,6 +887,19 @@ type Question_Unlock struct {
 	Unlock *ReadUnlock `protobuf:"bytes,161,opt,name=unlock,proto3,oneof"`
 }
 
+type Question_Hurry struct {
+	// Only nodes ask these three, from level 5 on.
+	Hurry *Hurry `protobuf:"bytes,162,opt,name=hurry,proto3,oneof"`
+}
+
+type Question_EnterGate struct {
+	EnterGate *EnterGate `protobuf:"bytes,163,opt,name=enter_gate,json=enterGate,proto3,oneof"`
+}
+
+type Question_LeaveGate struct {
+	LeaveGate *LeaveGate `protobuf:"bytes,164,opt,name=leave_gate,json=leaveGate,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -883,6 +926,57 @@ func (*Question_Together) isQuestion_Question() {}
 
 func (*Question_Unlock) isQuestion_Question() {}
 
+func (*Question_Hurry) isQuestion_Question() {}
+
+func (*Question_EnterGate) isQuestion_Question() {}
+
+func (*Question_LeaveGate) isQuestion_Question() {}
+
+// Hurry ends the patience of an atomic send; see AtomicSend.patient. It runs nothing, and may get lost.
+type Hurry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Send          *RequestID             `protobuf:"bytes,1,opt,name=send,proto3" json:"send,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hurry) Reset() {
+	*x = Hurry{}
+	mi := &file_wire_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hurry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hurry) ProtoMessage() {}
+
+func (x *Hurry) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hurry.ProtoReflect.Descriptor instead.
+func (*Hurry) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Hurry) GetSend() *RequestID {
+	if x != nil {
+		return x.Send
+	}
+	return nil
+}
+
 // TogetherReplies answers ReadTogether, in the order of its queries. Each reply has CODE_OK or
 // CODE_REJECTED; any other error of a query is the error of the whole question.
 type TogetherReplies struct {
@@ -894,7 +988,7 @@ type TogetherReplies struct {
 
 func (x *TogetherReplies) Reset() {
 	*x = TogetherReplies{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +1000,7 @@ func (x *TogetherReplies) String() string {
 func (*TogetherReplies) ProtoMessage() {}
 
 func (x *TogetherReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1013,7 @@ func (x *TogetherReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TogetherReplies.ProtoReflect.Descriptor instead.
 func (*TogetherReplies) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TogetherReplies) GetReplies() []*Reply {
@@ -938,7 +1032,7 @@ type AskErasures struct {
 
 func (x *AskErasures) Reset() {
 	*x = AskErasures{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1044,7 @@ func (x *AskErasures) String() string {
 func (*AskErasures) ProtoMessage() {}
 
 func (x *AskErasures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1057,7 @@ func (x *AskErasures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskErasures.ProtoReflect.Descriptor instead.
 func (*AskErasures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 // ListActors lists the actors of a kind, in the order of their keys.
@@ -984,7 +1078,7 @@ type ListActors struct {
 
 func (x *ListActors) Reset() {
 	*x = ListActors{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1090,7 @@ func (x *ListActors) String() string {
 func (*ListActors) ProtoMessage() {}
 
 func (x *ListActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1103,7 @@ func (x *ListActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActors.ProtoReflect.Descriptor instead.
 func (*ListActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListActors) GetKind() string {
@@ -1069,7 +1163,7 @@ type ReadPage struct {
 
 func (x *ReadPage) Reset() {
 	*x = ReadPage{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1175,7 @@ func (x *ReadPage) String() string {
 func (*ReadPage) ProtoMessage() {}
 
 func (x *ReadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1188,7 @@ func (x *ReadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPage.ProtoReflect.Descriptor instead.
 func (*ReadPage) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReadPage) GetSelection() isReadPage_Selection {
@@ -1175,7 +1269,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1281,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1294,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -1251,7 +1345,7 @@ type ListedActor struct {
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1357,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1370,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -1345,7 +1439,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1451,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1464,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -1419,7 +1513,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1525,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1538,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1472,7 +1566,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1578,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1591,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1534,7 +1628,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1640,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1653,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1623,7 +1717,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1729,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1742,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1683,7 +1777,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1789,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1802,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1765,7 +1859,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1871,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1884,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1842,7 +1936,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +1948,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +1961,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1951,7 +2045,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2057,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2070,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -2013,7 +2107,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2119,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2132,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -2096,7 +2190,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2202,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2215,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -2162,7 +2256,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2268,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2281,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2228,7 +2322,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2240,7 +2334,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2253,7 +2347,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2351,7 +2445,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2457,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2470,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2557,7 +2651,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2663,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2676,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2604,7 +2698,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2710,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2723,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2663,7 +2757,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2769,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2782,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2754,7 +2848,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2860,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +2873,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2856,7 +2950,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2962,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +2975,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -3008,7 +3102,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3114,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3127,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Row) GetKey() []byte {
@@ -3070,7 +3164,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3176,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3189,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -3167,7 +3261,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3179,7 +3273,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3192,7 +3286,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3301,14 +3395,19 @@ type ReplicaReport struct {
 	// On the master only: absent if nothing in the group needs an operator.
 	Backlog *Backlog `protobuf:"bytes,45,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	// With failure: the replica has entries of a history that its group has left. Its node is not at fault.
-	Diverged      bool `protobuf:"varint,46,opt,name=diverged,proto3" json:"diverged,omitempty"`
+	Diverged bool `protobuf:"varint,46,opt,name=diverged,proto3" json:"diverged,omitempty"`
+	// On the master only: the actors whose locks have recently caused the most waiting. Absent in reports of totals, as
+	// is transactions.
+	Contended []*ContendedActor `protobuf:"bytes,47,rep,name=contended,proto3" json:"contended,omitempty"`
+	// The counts of the replica's whole node.
+	Transactions  *TransactionCounts `protobuf:"bytes,48,opt,name=transactions,proto3" json:"transactions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3320,7 +3419,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3333,7 +3432,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3553,6 +3652,20 @@ func (x *ReplicaReport) GetDiverged() bool {
 	return false
 }
 
+func (x *ReplicaReport) GetContended() []*ContendedActor {
+	if x != nil {
+		return x.Contended
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetTransactions() *TransactionCounts {
+	if x != nil {
+		return x.Transactions
+	}
+	return nil
+}
+
 // PartitionFigures is one partition's share of a ReplicaReport.
 type PartitionFigures struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3568,7 +3681,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3693,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3706,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3656,7 +3769,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3781,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3794,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3746,7 +3859,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3758,7 +3871,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3771,7 +3884,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3822,7 +3935,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3947,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3960,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3886,7 +3999,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3898,7 +4011,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3911,7 +4024,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3957,7 +4070,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4082,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4095,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -4057,7 +4170,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4069,7 +4182,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4082,7 +4195,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -4139,7 +4252,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4151,7 +4264,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4164,7 +4277,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4287,7 +4400,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4299,7 +4412,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4312,7 +4425,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4384,7 +4497,7 @@ type ZoneHealth struct {
 
 func (x *ZoneHealth) Reset() {
 	*x = ZoneHealth{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4396,7 +4509,7 @@ func (x *ZoneHealth) String() string {
 func (*ZoneHealth) ProtoMessage() {}
 
 func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4409,7 +4522,7 @@ func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ZoneHealth.ProtoReflect.Descriptor instead.
 func (*ZoneHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ZoneHealth) GetName() string {
@@ -4445,7 +4558,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4457,7 +4570,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4470,7 +4583,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4536,7 +4649,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4548,7 +4661,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4561,7 +4674,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4639,7 +4752,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4651,7 +4764,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4664,7 +4777,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4748,7 +4861,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4873,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4886,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4845,7 +4958,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4857,7 +4970,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4870,7 +4983,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4949,7 +5062,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5074,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5087,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -5045,7 +5158,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5057,7 +5170,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5070,7 +5183,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -5108,7 +5221,7 @@ type TableChange struct {
 
 func (x *TableChange) Reset() {
 	*x = TableChange{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5233,7 @@ func (x *TableChange) String() string {
 func (*TableChange) ProtoMessage() {}
 
 func (x *TableChange) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5246,7 @@ func (x *TableChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
 func (*TableChange) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TableChange) GetBaseEpoch() uint64 {
@@ -5195,7 +5308,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5207,7 +5320,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5220,7 +5333,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -5241,7 +5354,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5253,7 +5366,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5266,7 +5379,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -5293,7 +5406,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5305,7 +5418,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5318,7 +5431,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5347,7 +5460,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5359,7 +5472,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5372,7 +5485,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5430,7 +5543,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5442,7 +5555,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5455,7 +5568,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5491,7 +5604,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5503,7 +5616,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5516,7 +5629,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5536,7 +5649,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5548,7 +5661,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5561,7 +5674,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{58}
+	return file_wire_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5589,7 +5702,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5601,7 +5714,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5614,7 +5727,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{59}
+	return file_wire_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5656,7 +5769,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5668,7 +5781,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5681,7 +5794,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{60}
+	return file_wire_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5739,7 +5852,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\xa8\x05\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\xc6\x06\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -5753,9 +5866,16 @@ const file_wire_proto_rawDesc = "" +
 	"\apermits\x18\x8c\x01 \x01(\v2\x16.ringmaster.AskPermitsH\x00R\apermits\x124\n" +
 	"\achanges\x18\x96\x01 \x01(\v2\x17.ringmaster.ReadChangesH\x00R\achanges\x127\n" +
 	"\btogether\x18\xa0\x01 \x01(\v2\x18.ringmaster.ReadTogetherH\x00R\btogether\x121\n" +
-	"\x06unlock\x18\xa1\x01 \x01(\v2\x16.ringmaster.ReadUnlockH\x00R\x06unlockB\n" +
+	"\x06unlock\x18\xa1\x01 \x01(\v2\x16.ringmaster.ReadUnlockH\x00R\x06unlock\x12*\n" +
+	"\x05hurry\x18\xa2\x01 \x01(\v2\x11.ringmaster.HurryH\x00R\x05hurry\x127\n" +
 	"\n" +
-	"\bquestion\">\n" +
+	"enter_gate\x18\xa3\x01 \x01(\v2\x15.ringmaster.EnterGateH\x00R\tenterGate\x127\n" +
+	"\n" +
+	"leave_gate\x18\xa4\x01 \x01(\v2\x15.ringmaster.LeaveGateH\x00R\tleaveGateB\n" +
+	"\n" +
+	"\bquestion\"2\n" +
+	"\x05Hurry\x12)\n" +
+	"\x04send\x18\x01 \x01(\v2\x15.ringmaster.RequestIDR\x04send\">\n" +
 	"\x0fTogetherReplies\x12+\n" +
 	"\areplies\x18\x01 \x03(\v2\x11.ringmaster.ReplyR\areplies\"\r\n" +
 	"\vAskErasures\"z\n" +
@@ -5954,7 +6074,7 @@ const file_wire_proto_rawDesc = "" +
 	"\vunreachable\x18\n" +
 	" \x03(\tR\vunreachable\x12#\n" +
 	"\rtakes_changes\x18\v \x01(\bR\ftakesChanges\x121\n" +
-	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xc8\a\n" +
+	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xc5\b\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
@@ -5991,7 +6111,9 @@ const file_wire_proto_rawDesc = "" +
 	"\x0eunserved_kinds\x18P \x03(\tR\runservedKinds\x12\x18\n" +
 	"\ablocked\x18, \x01(\tR\ablocked\x12-\n" +
 	"\abacklog\x18- \x01(\v2\x13.ringmaster.BacklogR\abacklog\x12\x1a\n" +
-	"\bdiverged\x18. \x01(\bR\bdiverged\"\xb9\x01\n" +
+	"\bdiverged\x18. \x01(\bR\bdiverged\x128\n" +
+	"\tcontended\x18/ \x03(\v2\x1a.ringmaster.ContendedActorR\tcontended\x12A\n" +
+	"\ftransactions\x180 \x01(\v2\x1d.ringmaster.TransactionCountsR\ftransactions\"\xb9\x01\n" +
 	"\x10PartitionFigures\x12\x1f\n" +
 	"\vlive_actors\x18\x01 \x01(\x04R\n" +
 	"liveActors\x12#\n" +
@@ -6207,7 +6329,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -6216,176 +6338,187 @@ var file_wire_proto_goTypes = []any{
 	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
 	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
 	(*Question)(nil),           // 6: ringmaster.Question
-	(*TogetherReplies)(nil),    // 7: ringmaster.TogetherReplies
-	(*AskErasures)(nil),        // 8: ringmaster.AskErasures
-	(*ListActors)(nil),         // 9: ringmaster.ListActors
-	(*ReadPage)(nil),           // 10: ringmaster.ReadPage
-	(*ActorList)(nil),          // 11: ringmaster.ActorList
-	(*ListedActor)(nil),        // 12: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 13: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 14: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 15: ringmaster.ReadActor
-	(*ActorState)(nil),         // 16: ringmaster.ActorState
-	(*PendingSends)(nil),       // 17: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 18: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 19: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 20: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 21: ringmaster.EventPosition
-	(*EventList)(nil),          // 22: ringmaster.EventList
-	(*Event)(nil),              // 23: ringmaster.Event
-	(*AskOutcome)(nil),         // 24: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 25: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 26: ringmaster.Reply
-	(*CallBatch)(nil),          // 27: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 28: ringmaster.ReplyBatch
-	(*Route)(nil),              // 29: ringmaster.Route
-	(*RaftBatch)(nil),          // 30: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 31: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 32: ringmaster.Row
-	(*SnapshotAck)(nil),        // 33: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 34: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 35: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 36: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 37: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 38: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 39: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 40: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 41: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 42: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 43: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 44: ringmaster.ClusterHealth
-	(*ZoneHealth)(nil),         // 45: ringmaster.ZoneHealth
-	(*JoiningNode)(nil),        // 46: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 47: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 48: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 49: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 50: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 51: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 52: ringmaster.TableUpdate
-	(*TableChange)(nil),        // 53: ringmaster.TableChange
-	(*TableRequest)(nil),       // 54: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 55: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 56: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 57: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 58: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 59: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 60: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 61: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 62: ringmaster.Mastership
-	(*RequestID)(nil),          // 63: ringmaster.RequestID
-	(*Cause)(nil),              // 64: ringmaster.Cause
-	(*TraceContext)(nil),       // 65: ringmaster.TraceContext
-	(*FindActors)(nil),         // 66: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 67: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 68: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 69: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 70: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 71: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 72: ringmaster.ReadUnlock
-	(*IndexStatus)(nil),        // 73: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 74: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 75: ringmaster.LockedActor
-	(*EventRow)(nil),           // 76: ringmaster.EventRow
-	(*Rejection)(nil),          // 77: ringmaster.Rejection
-	(*Member)(nil),             // 78: ringmaster.Member
-	(*AppliedRow)(nil),         // 79: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 80: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 81: ringmaster.DamageReport
-	(*Backlog)(nil),            // 82: ringmaster.Backlog
-	(*Assignment)(nil),         // 83: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 84: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 85: ringmaster.StandingState
-	(*Table)(nil),              // 86: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 87: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 88: ringmaster.Purges
-	(*CrashRecords)(nil),       // 89: ringmaster.CrashRecords
+	(*Hurry)(nil),              // 7: ringmaster.Hurry
+	(*TogetherReplies)(nil),    // 8: ringmaster.TogetherReplies
+	(*AskErasures)(nil),        // 9: ringmaster.AskErasures
+	(*ListActors)(nil),         // 10: ringmaster.ListActors
+	(*ReadPage)(nil),           // 11: ringmaster.ReadPage
+	(*ActorList)(nil),          // 12: ringmaster.ActorList
+	(*ListedActor)(nil),        // 13: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 14: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 15: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 16: ringmaster.ReadActor
+	(*ActorState)(nil),         // 17: ringmaster.ActorState
+	(*PendingSends)(nil),       // 18: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 19: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 20: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 21: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 22: ringmaster.EventPosition
+	(*EventList)(nil),          // 23: ringmaster.EventList
+	(*Event)(nil),              // 24: ringmaster.Event
+	(*AskOutcome)(nil),         // 25: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 26: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 27: ringmaster.Reply
+	(*CallBatch)(nil),          // 28: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 29: ringmaster.ReplyBatch
+	(*Route)(nil),              // 30: ringmaster.Route
+	(*RaftBatch)(nil),          // 31: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 32: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 33: ringmaster.Row
+	(*SnapshotAck)(nil),        // 34: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 35: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 36: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 37: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 38: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 39: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 40: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 41: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 42: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 43: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 44: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 45: ringmaster.ClusterHealth
+	(*ZoneHealth)(nil),         // 46: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 47: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 48: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 49: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 50: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 51: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 52: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 53: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 54: ringmaster.TableChange
+	(*TableRequest)(nil),       // 55: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 56: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 57: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 58: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 59: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 60: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 61: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 62: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 63: ringmaster.Mastership
+	(*RequestID)(nil),          // 64: ringmaster.RequestID
+	(*Cause)(nil),              // 65: ringmaster.Cause
+	(*TraceContext)(nil),       // 66: ringmaster.TraceContext
+	(*FindActors)(nil),         // 67: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 68: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 69: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 70: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 71: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 72: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 73: ringmaster.ReadUnlock
+	(*EnterGate)(nil),          // 74: ringmaster.EnterGate
+	(*LeaveGate)(nil),          // 75: ringmaster.LeaveGate
+	(*IndexStatus)(nil),        // 76: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 77: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 78: ringmaster.LockedActor
+	(*EventRow)(nil),           // 79: ringmaster.EventRow
+	(*Rejection)(nil),          // 80: ringmaster.Rejection
+	(*Member)(nil),             // 81: ringmaster.Member
+	(*AppliedRow)(nil),         // 82: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 83: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 84: ringmaster.DamageReport
+	(*Backlog)(nil),            // 85: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 86: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 87: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 88: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 89: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 90: ringmaster.StandingState
+	(*Table)(nil),              // 91: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 92: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 93: ringmaster.Purges
+	(*CrashRecords)(nil),       // 94: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	63, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	64, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	64, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	65, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	65, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	66, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	9,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	66, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	67, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	10, // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	15, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	20, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	24, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	68, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	8,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	69, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	70, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	71, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	72, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
-	26, // 20: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
-	9,  // 21: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	66, // 22: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	12, // 23: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	73, // 24: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	14, // 25: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	13, // 26: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	12, // 27: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	74, // 28: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	19, // 29: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	17, // 30: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	75, // 31: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	18, // 32: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	21, // 33: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	23, // 34: ringmaster.EventList.events:type_name -> ringmaster.Event
-	21, // 35: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	21, // 36: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	76, // 37: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	63, // 38: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 39: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	77, // 40: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 41: ringmaster.Reply.code:type_name -> ringmaster.Code
-	77, // 42: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 43: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	26, // 44: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	29, // 45: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	78, // 46: ringmaster.Route.members:type_name -> ringmaster.Member
-	32, // 47: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	79, // 48: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	80, // 49: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	78, // 50: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	35, // 51: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	81, // 52: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	51, // 53: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	37, // 54: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	36, // 55: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	82, // 56: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	49, // 57: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	50, // 58: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	83, // 59: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	44, // 60: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	46, // 61: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	47, // 62: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	48, // 63: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	82, // 64: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	46, // 65: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	45, // 66: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	81, // 67: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	84, // 68: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	84, // 69: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	37, // 70: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	85, // 71: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	86, // 72: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	53, // 73: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	86, // 74: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	87, // 75: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	87, // 76: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	62, // 77: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	88, // 78: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	89, // 79: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	10, // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	67, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	68, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	11, // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	16, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	21, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	25, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	69, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	9,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	70, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	71, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	72, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	73, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	7,  // 20: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
+	74, // 21: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
+	75, // 22: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
+	64, // 23: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
+	27, // 24: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	10, // 25: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	67, // 26: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	13, // 27: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	76, // 28: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	15, // 29: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	14, // 30: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	13, // 31: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	77, // 32: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	20, // 33: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	18, // 34: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	78, // 35: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	19, // 36: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	22, // 37: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	24, // 38: ringmaster.EventList.events:type_name -> ringmaster.Event
+	22, // 39: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	22, // 40: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	79, // 41: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	64, // 42: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 43: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	80, // 44: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 45: ringmaster.Reply.code:type_name -> ringmaster.Code
+	80, // 46: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 47: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	27, // 48: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	30, // 49: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	81, // 50: ringmaster.Route.members:type_name -> ringmaster.Member
+	33, // 51: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	82, // 52: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	83, // 53: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	81, // 54: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	36, // 55: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	84, // 56: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	52, // 57: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	38, // 58: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	37, // 59: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	85, // 60: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	86, // 61: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	87, // 62: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	50, // 63: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	51, // 64: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	88, // 65: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	45, // 66: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	47, // 67: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	48, // 68: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	49, // 69: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	85, // 70: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	47, // 71: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	46, // 72: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	84, // 73: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	89, // 74: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	89, // 75: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	38, // 76: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	90, // 77: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	91, // 78: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	54, // 79: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	91, // 80: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	92, // 81: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	92, // 82: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	63, // 83: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	93, // 84: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	94, // 85: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6414,8 +6547,11 @@ func file_wire_proto_init() {
 		(*Question_Changes)(nil),
 		(*Question_Together)(nil),
 		(*Question_Unlock)(nil),
+		(*Question_Hurry)(nil),
+		(*Question_EnterGate)(nil),
+		(*Question_LeaveGate)(nil),
 	}
-	file_wire_proto_msgTypes[8].OneofWrappers = []any{
+	file_wire_proto_msgTypes[9].OneofWrappers = []any{
 		(*ReadPage_List)(nil),
 		(*ReadPage_Find)(nil),
 	}
@@ -6425,7 +6561,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

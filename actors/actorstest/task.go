@@ -104,7 +104,7 @@ func (w *World) report(k *Task, info *actors.TaskInfo, report []byte) error {
 	if method := k.row.GetOnProgress(); method != "" {
 		s, m, r := w.method(k.Actor, method)
 		if r == nil {
-			r = w.run(s, actors.Input{Method: m, Payload: report, Task: info})
+			r = w.runAs(s, actors.Input{Method: m, Payload: report, Task: info}, true)
 		}
 		if err := actors.FromReply(r); err != nil {
 			return err

@@ -83,6 +83,8 @@ func discard(prepared []handledTurn, why *messages.Rejection) {
 		if s.version > 0 || len(s.stored.Timers)+len(s.shelf.sizes()) > 0 {
 			t.effects.Timers = protocol.RestartExpiry(s.stored.Timers, s.behavior.ExpireAfter(), t.in.Now.UnixNano())
 		}
+		advanced, _ := protocol.AdvanceTimer(s.stored.Timers, t.in.Fired, t.in.Now.UnixNano()) // the turn has read the schedule
+		t.effects.Timers = append(t.effects.Timers, advanced...)
 	}
 }
 

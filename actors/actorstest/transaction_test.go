@@ -1,6 +1,7 @@
 package actorstest_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -148,4 +149,45 @@ func TestRejectedTransactionRestartsExpiry(t *testing.T) {
 		}
 		w.Advance(50 * time.Minute)
 	}
+}
+
+func TestTimerStartsTransaction(t *testing.T) {
+	for want, last := range map[int64]actors.Command[*pb.AddRequest, *pb.Count]{2: add, 0: refuse} {
+		b := newBench(t)
+		b.in("a", func(tx toyTx) {
+			do.Schedule(tx, nil, actors.In(time.Hour), actors.Every(time.Hour), actors.Named("pay"))
+		})
+		firings := 0
+		b.toy.job = func(tx toyTx) {
+			firings++
+			tx.State.Value++
+			last.Send(tx, "b", one(1), actors.Atomic())
+		}
+		b.Advance(2 * time.Hour)
+		if firings != 2 {
+			t.Errorf("the timer fired %d times in two periods", firings)
+		}
+		b.want("a", want)
+		b.want("b", want)
+	}
+}
+
+func TestResultStartsTransactionButProgressDoesNot(t *testing.T) {
+	var reportErr error
+	work := actors.NewTask[*pb.GetRequest, *pb.GetRequest]("toy", "Work")
+	b := newBench(t, actors.Do(work, func(ctx context.Context, m *pb.GetRequest) (*pb.GetRequest, error) {
+		reportErr = actors.Report(ctx, m)
+		return m, nil
+	}))
+	b.in("a", func(tx toyTx) { work.Go(tx, &pb.GetRequest{}, do, actors.OnProgress(do)) })
+	b.toy.job = func(tx toyTx) {
+		tx.State.Value++
+		add.Send(tx, "b", one(1), actors.Atomic())
+	}
+	b.RunTask(b.Tasks()[0])
+	if reportErr == nil || !strings.Contains(reportErr.Error(), "progress can't start a transaction") {
+		t.Errorf("the report got %v", reportErr)
+	}
+	b.want("a", 1)
+	b.want("b", 1)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -107,7 +108,10 @@ func (w *World) method(id actors.ActorID, name string) (*actorRecord, *actors.Me
 }
 
 // run runs one turn or query of an actor, with its atomic sends, and applies their effects.
-func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
+func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply { return w.runAs(s, in, false) }
+
+// runAs is run for an input that may be a task's report.
+func (w *World) runAs(s *actorRecord, in actors.Input, isReport bool) *messages.Reply {
 	if w.running != nil {
 		return refusal(messages.Code_CODE_INVALID,
 			"%s was called by a handler of %s: a handler must not wait for another actor; use Send with actors.ReplyTo", s.id, w.running.id)
@@ -115,6 +119,10 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	start, err := w.handleTurn(s, in)
 	if err != nil {
 		return actors.ToReply(err)
+	}
+	if isReport && len(start.effects.Atomic) > 0 {
+		discard([]handledTurn{start}, nil)
+		return refusal(messages.Code_CODE_FAILED, protocol.AtomicInReport)
 	}
 	turns, failure := w.transact(start)
 	if failure != nil {

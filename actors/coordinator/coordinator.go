@@ -215,10 +215,14 @@ func (c *coordinator) full(node string, r *call.Request) bool {
 	return len(c.inFlight.remote)-c.inFlight.remoteLongPolls >= limit
 }
 
-// unlocks reports whether a locked actor waits for a request. The requests in flight may wait for that actor, so such
-// a request never waits for them. Each lock has one at a time, and the request that took the lock has passed the limits.
+// unlocks reports whether a locked actor or an admitted command waits for a request. The requests in flight may wait for
+// those, so such a request never waits for them. Their number is bounded, because the command has passed the limits.
 func unlocks(r *call.Request) bool {
-	return r.Call.GetCause().GetAtomic() != nil || r.Call.GetQuestion().GetUnlock() != nil
+	switch r.Call.GetQuestion().GetQuestion().(type) {
+	case *messages.Question_Unlock, *messages.Question_Hurry, *messages.Question_EnterGate, *messages.Question_LeaveGate:
+		return true
+	}
+	return r.Call.GetCause().GetAtomic() != nil
 }
 
 // enqueue adds a request to the backlog.

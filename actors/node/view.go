@@ -136,11 +136,14 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 		}
 		common := proto.CloneOf(report)
 		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
+		common.Contended, common.Transactions = nil, nil
 		for i := range int(report.GetOthers()) + 1 {
 			part := proto.CloneOf(common)
 			part.Partition += uint64(i)
 			if i == 0 {
 				part.Backlog = report.GetBacklog()
+				part.Contended = report.GetContended()
+				part.Transactions = report.GetTransactions()
 			}
 			if i < len(report.GetFigures()) {
 				f := report.GetFigures()[i]

@@ -13,9 +13,13 @@ func (r *Replica) report(totals bool) *messages.ReplicaReport {
 	rep := r.member.Report(!totals)
 	if !totals {
 		rep.UnservedKinds = r.unservedKinds()
+		rep.Transactions = r.env.Transactions.Report()
 	}
 	if m := r.master(); m != nil {
 		m.Report(rep)
+		if !totals {
+			rep.Contended = m.Contended()
+		}
 	}
 	return rep
 }

@@ -127,7 +127,9 @@ func sample() []Defect {
 // everyRun names defects that each violate one main guarantee: that an acknowledged write
 // is on a majority's disks, that a request takes effect once, that transactions are serializable, and
 // that work makes progress.
-var everyRun = []string{"lock-forgotten", "no-dedup", "queue-timed-as-one", "rollback-stops-group", "timer-hint-dropped", "ungated-reply"}
+var everyRun = []string{
+	"local-turns-apart", "lock-forgotten", "no-dedup", "queue-timed-as-one", "rollback-stops-group", "timer-hint-dropped", "ungated-reply",
+}
 
 // The list matches the switches in the code.
 func TestDefectsAreListed(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
@@ -318,7 +319,7 @@ func payment(c *Client, from, to string) {
 
 // stageSlowDeals has slow disks and handlers, so that queries overtake a turn while the decision before it is not committed.
 func stageSlowDeals(seed uint64) (Config, func(w *World)) {
-	return Config{Seed: seed, Behaviors: market(1), Partitions: 2, brief: true}, func(w *World) {
+	return Config{Seed: seed, Behaviors: market(1), Partitions: 2, SeparateLogs: true, brief: true}, func(w *World) {
 		w.Sleep(3 * time.Second)
 		w.SlowHandlers("purse", 150*time.Millisecond)
 		for node := range w.Nodes() {
@@ -342,11 +343,11 @@ func stageSlowDeals(seed uint64) (Config, func(w *World)) {
 
 // stageStrandedDeal ends a mastership while a turn is prepared, and lets no successor serve until the caller has given up.
 func stageStrandedDeal(seed uint64) (Config, func(w *World)) {
-	return Config{Seed: seed, Behaviors: market(1), Partitions: 1, brief: true}, func(w *World) {
+	return Config{Seed: seed, Behaviors: market(1), Partitions: 3, SeparateLogs: true, brief: true}, func(w *World) {
 		w.Sleep(3 * time.Second)
 		w.SlowHandlers("purse", 200*time.Millisecond)
 		w.Go(func(c *Client) {
-			c.Only(w.MasterOf(1))
+			c.Only(w.MasterOf(ring.Partition("purse", "a", 3)))
 			c.Patience(4 * time.Second)
 			c.asks = false
 			payment(c, "a", "b")
@@ -356,6 +357,43 @@ func stageStrandedDeal(seed uint64) (Config, func(w *World)) {
 			w.Isolate(node)
 		}
 		w.Sleep(7 * time.Second)
+	}
+}
+
+// stageCrowd has callers whose transactions all need the same five purses. done counts those of three seconds, after a warm-up.
+func stageCrowd(seed uint64, callers int, done *int) (Config, func(w *World)) {
+	return Config{Seed: seed, Behaviors: market(1), Partitions: 3, SeparateLogs: true, brief: true}, func(w *World) {
+		w.Sleep(3 * time.Second)
+		from := w.Now() + time.Second
+		until := from + 3*time.Second
+		for range callers {
+			w.Go(func(c *Client) {
+				for c.Typical(); w.Now() < until; {
+					var parts []deal
+					for _, i := range c.rng.Perm(len(purseKeys)) {
+						parts = append(parts, &trialpb.Deal{Kind: "purse", Key: purseKeys[i], Number: c.rng.Uint64()})
+					}
+					m := parts[0]
+					m.Parts = parts[1:]
+					_, err := dealers["purse"].deal.Call(c.Context(), c, m.GetKey(), m)
+					if err == nil && w.Now() > from && w.Now() < until {
+						*done++
+					}
+				}
+			})
+		}
+		w.Sleep(6 * time.Second)
+	}
+}
+
+func TestMoreCallersDoNoLessWork(t *testing.T) {
+	testkit.Slow(t)
+	var alone, together int
+	cfg, body := stageCrowd(1, 1, &alone)
+	Test(t, cfg, body)
+	cfg, body = stageCrowd(1, 40, &together)
+	if r := Test(t, cfg, body); r.Probes["a transaction waited at a gate"] == 0 || alone == 0 || together < alone*8/10 {
+		t.Errorf("one caller committed %d transactions, and 40 callers %d; want that a gate keeps 80 %%", alone, together)
 	}
 }
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func (d dealer) define(kind string, options ...actors.Option) *actors.Behavior {
 			return &trialpb.Purse{Balance: v.State.GetBalance(), Deals: v.State.GetDeals() + noted.GetDeals()}, nil
 		}),
 		actors.Do(d.file, func(ctx context.Context, m deal) (deal, error) {
-			return &trialpb.Deal{}, Sleep(ctx, time.Duration(m.GetNumber()%20)*time.Millisecond)
+			return cmp.Or(m.GetLater(), &trialpb.Deal{}), Sleep(ctx, time.Duration(m.GetNumber()%20)*time.Millisecond)
 		}),
 	)...)
 }
@@ -88,7 +89,7 @@ func (d dealer) define(kind string, options ...actors.Option) *actors.Behavior {
 // The effects of a deal. The harmless ones neither fail nor start further transactions.
 var (
 	harmlessEffects = []string{"", "", "bucket", "event", "reply", "timer", "cancel", "task", "ballast", "delete", "erase", "reject"}
-	dealEffects     = append([]string{"send", "relay", "errand", "fail"}, harmlessEffects...)
+	dealEffects     = append([]string{"send", "relay", "errand", "timed", "filed", "fail"}, harmlessEffects...)
 )
 
 func (d dealer) handle(tx purseTx, m deal) (purse, error) {
@@ -133,6 +134,10 @@ func (d dealer) addEffect(tx purseTx, m deal) error {
 		d.sendLater(tx, m.GetLater())
 	case "relay":
 		d.relay.Schedule(tx, m.GetLater(), actors.In(time.Millisecond))
+	case "timed":
+		d.deal.Schedule(tx, m.GetLater(), actors.In(time.Millisecond))
+	case "filed":
+		d.file.Go(tx, m, d.deal)
 	case "errand":
 		errand.Send(tx, fmt.Sprint(m.GetNumber()), m.GetLater(), actors.Atomic())
 	case "reject":
@@ -184,6 +189,9 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 		if slices.Contains([]string{"send", "relay", "errand"}, m.GetEffect()) {
 			m.Later = randomDeal(r, 2+r.IntN(2), harmlessEffects)
 		}
+		if m.GetEffect() == "timed" || m.GetEffect() == "filed" {
+			m.Later = dealFrom(r, m.GetKey())
+		}
 		if len(all) > 0 {
 			sender := all[r.IntN(len(all))]
 			sender.Parts = append(sender.Parts, m)
@@ -191,6 +199,15 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 		all = append(all, m)
 	}
 	return all[0]
+}
+
+// dealFrom returns a harmless deal that starts at an actor.
+func dealFrom(r *rand.Rand, key string) deal {
+	for {
+		if m := randomDeal(r, 2+r.IntN(2), harmlessEffects); m.GetKey() == key {
+			return m
+		}
+	}
 }
 
 // makeDeal makes one deal of 1 to 5 actors. The history records the outcome.

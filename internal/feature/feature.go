@@ -63,6 +63,9 @@ var (
 	NextRuns           = add(5, "next runs of `AcceptAndStart`")
 	RunRecords         = add(5, "runs that record their use of maps, other actors and `Run.ID`")
 	ForkedItems        = add(5, "forks that keep the items of a map")
+	LocalTransactions  = add(5, "transactions in one commit")
+	PatientSends       = add(5, "transactions that wait instead of starting again")
+	TimerTransactions  = add(5, "transactions of timers and task results")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -25,6 +25,8 @@ type Transaction struct {
 type TransactionID struct {
 	first            actors.ActorID
 	partition, index uint64
+	// local tells the local transactions of one entry apart.
+	local uint64
 }
 
 // Part is one actor's turn in a transaction. If the replay ends before that turn, the part has only its actor, and counts
@@ -48,7 +50,8 @@ type openTransactions struct {
 // add returns the committed transaction that a turn belongs to, or nil.
 func (o *openTransactions) add(t Turn) *Transaction {
 	cause := t.GetCause().GetAtomic()
-	if o.visit == nil || t.GetRejection() != nil || (cause == nil && !t.GetDecides()) {
+	last := !t.GetDecides() && len(t.GetLocal().GetSends()) == 0
+	if o.visit == nil || t.GetRejection() != nil || (cause == nil && last) {
 		return nil
 	}
 	var parts []Part
@@ -59,12 +62,12 @@ func (o *openTransactions) add(t Turn) *Transaction {
 	parts = append(parts, t.Part())
 	first := parts[0].Actor
 	tx := o.byFirst[first]
-	if tx == nil || !t.GetDecides() || place >= len(tx.Parts) {
+	if tx == nil || last || place >= len(tx.Parts) {
 		o.end(first)
-		tx = &Transaction{ID: TransactionID{first, t.Partition, t.Index}, Parts: parts}
+		tx = &Transaction{ID: TransactionID{first, t.Partition, t.Index, t.GetLocal().GetTransaction()}, Parts: parts}
 		o.byFirst[first] = tx
 	}
-	if !t.GetDecides() {
+	if last {
 		tx.Decided = t.Time
 	}
 	tx.Parts[place] = parts[place]

@@ -23,6 +23,9 @@ const (
 var NeedFinalizedUpgrade = errtext.NeedFinalizedUpgrade.String() +
 	": once every node runs the new version, run 'ringmaster upgrade finalize'"
 
+// AtomicInReport is the error of a turn that handles a task's report, and has atomic sends.
+const AtomicInReport = "a task's progress can't start a transaction; use actors.Atomic in the handler of its result"
+
 // PreparedKey is the relative key of an actor's prepared turn.
 func PreparedKey(kind, key string) []byte {
 	return append(append(append([]byte{PreparedRow}, kind...), 0), key...)

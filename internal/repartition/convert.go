@@ -48,10 +48,13 @@ type conversion struct {
 	round int
 	// queues maps each queue of the old partition's cursors to its new place.
 	queues map[queueID]movedQueue
+	// lockedTasks has the new numbers of the tasks of actors with prepared turns.
+	lockedTasks map[lockedTask]uint64
 }
 
 func newConversion(p *Plan, sources, targets span, emit func(*messages.BackupChunk) error) *conversion {
 	c := &conversion{survey: p.survey, causes: p.causes, from: p.from, to: p.to, sources: sources, first: targets.first}
+	c.lockedTasks = map[lockedTask]uint64{}
 	// The targets of one source fill their chunks at the same time.
 	chunkBytes := min(max(bufferBytes/int(p.to/p.from+1), chunkBytesMin), chunkBytesMax)
 	for q := targets.first; q <= targets.last; q++ {
@@ -255,7 +258,6 @@ func (c *conversion) task(_ *messages.Row, p *rows.Parsed) error {
 	}
 	w, _ := p.Value.(*messages.Work)
 	w.Uid = protocol.TaskIDOf(c.survey.Manifest().GetClusterId(), c.old, w)
-	t.applied.LastWork++
-	w.Id = t.applied.GetLastWork()
+	w.Id = c.taskNumber(t, p, w.GetId())
 	return t.put(rows.WorkKey(0, w.GetId()), w)
 }

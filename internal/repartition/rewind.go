@@ -102,6 +102,9 @@ func (r *Rewind) convert(row *messages.Row, locked lockedTimers) ([]*messages.Ro
 		}
 	case *messages.PreparedTurn:
 		v.Began = min(v.GetBegan(), r.to)
+		if fired := v.GetTurn().GetCause().GetFired(); fired != nil {
+			fired.Due = locked[timerID{id, fired.GetName()}]
+		}
 		for _, c := range v.GetTurn().GetTimers() {
 			c.WasDue = locked[timerID{id, c.GetName()}] // the change must find the timer's row in the queue
 			if err := r.restart(id, c.GetTimer()); err != nil {

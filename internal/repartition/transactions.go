@@ -1,6 +1,7 @@
 package repartition
 
 import (
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -39,9 +40,35 @@ func (c *conversion) prepared(row *messages.Row, p *rows.Parsed) error {
 	if d := turn.GetCause().GetDelivery(); d != nil {
 		d.Source, d.Sequence, d.After, d.LowWater = 0, 0, 0, 0
 	}
+	if done := turn.GetCause().GetWork(); done != nil {
+		t, err := c.targetOf(p.Kind, p.Key)
+		if err != nil {
+			return err
+		}
+		done.Id = c.taskNumber(t, p, done.GetId())
+	}
 	value, err := encode(prepared)
 	if err != nil {
 		return err
 	}
 	return c.move(&messages.Row{Key: row.GetKey(), Value: value}, p)
+}
+
+// lockedTask identifies a task by its old number.
+type lockedTask struct {
+	actor  actors.ActorID
+	number uint64
+}
+
+// taskNumber returns the new number of a task of a row's actor. The prepared turn with the task's result gets the same one.
+func (c *conversion) taskNumber(t *target, p *rows.Parsed, old uint64) uint64 {
+	task := lockedTask{actors.ActorID{Kind: p.Kind, Key: p.Key}, old}
+	if number, known := c.lockedTasks[task]; known {
+		return number
+	}
+	t.applied.LastWork++
+	if c.survey.decisions.Locks(task.actor) {
+		c.lockedTasks[task] = t.applied.GetLastWork()
+	}
+	return t.applied.GetLastWork()
 }

@@ -90,6 +90,32 @@ func TestTransactionsEnd(t *testing.T) {
 	})
 }
 
+func TestPreparedResultKeepsItsTask(t *testing.T) {
+	eachCount(t, func(t *testing.T, from, to uint32) {
+		m := newMemory(from)
+		id := actor(1)
+		for number, name := range map[uint64]string{7: "Other", 8: "Ended"} {
+			m.put(m.of(id), rows.WorkKey(0, number), &messages.Work{Id: number, Kind: id.Kind, Key: id.Key, Name: name})
+		}
+		m.applied[m.of(id)].LastWork = 8
+		m.prepare(id, 1, &messages.Turn{Cause: &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: 8}}}})
+		m.put(1, rows.SessionKey(0, string(atomicSession)), &messages.SessionRow{Answers: []*messages.Answer{{Sequence: 1}}})
+		out, _ := m.convert(t, to)
+		names := map[uint64]string{}
+		out.each("work", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+			task := row.Value.(*messages.Work)
+			names[task.GetId()] = task.GetName()
+		})
+		var ended uint64
+		out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+			ended = row.Value.(*messages.PreparedTurn).GetTurn().GetCause().GetWork().GetId()
+		})
+		if len(names) != 2 || names[ended] != "Ended" {
+			t.Errorf("the prepared turn ends task %d of %v", ended, names)
+		}
+	})
+}
+
 // The prepared turn cancels a periodic timer, and starts another.
 func TestRewindOfAPreparedTurn(t *testing.T) {
 	const minute = int64(time.Minute)

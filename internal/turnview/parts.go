@@ -78,7 +78,7 @@ func (p *PartPage) add(index uint64, e *messages.Entry) {
 	for _, logged := range e.GetTurns() {
 		t := cmp.Or(logged.GetPrepared().GetTurn(), logged)
 		view := transactionOf(t, logged.GetPrepared())
-		if view == nil {
+		if view == nil || t.GetLocal() != nil { // no recovery splits an entry
 			continue
 		}
 		part := Part{

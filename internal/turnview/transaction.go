@@ -21,21 +21,27 @@ func LostConflict(t *messages.Turn) bool {
 // transactionOf describes the transaction of a turn; nil if it has none. prepared may be nil.
 func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.TransactionView {
 	cause := t.GetCause().GetAtomic()
-	if cause == nil && prepared == nil && !t.GetDecides() {
+	local := t.GetLocal()
+	if cause == nil && prepared == nil && local == nil && !t.GetDecides() {
 		return nil
 	}
 	v := &apitypes.TransactionView{}
 	earlier := uint64(len(cause.GetLocked()))
-	if cause != nil {
+	later := prepared.GetSends()
+	switch {
+	case local != nil:
+		v.ID = transactionID(&messages.RequestID{Sequence: local.GetTransaction()}, 0)
+		later = local.GetSends()
+	case cause != nil:
 		v.ID = transactionID(t.GetRequest(), earlier-1)
-	} else if prepared != nil {
+	case prepared != nil:
 		v.ID = transactionID(prepared.GetRequest(), 0)
 	}
 	for _, name := range cause.GetLocked() {
 		v.Actors = append(v.Actors, apitypes.ActorText(name))
 	}
 	v.Actors = append(v.Actors, apitypes.ActorText(t))
-	for _, send := range prepared.GetSends() {
+	for _, send := range later {
 		v.Actors = append(v.Actors, apitypes.ActorText(send))
 	}
 	return v

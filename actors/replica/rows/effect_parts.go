@@ -18,6 +18,7 @@ type partDecoder struct {
 
 	atomics   slab[decodedAtomic]
 	positions slab[messages.LogPosition]
+	locals    slab[decodedLocal]
 	// names caches recent names of methods, buckets, tasks and nodes, by a hash.
 	names [32]string
 }
@@ -52,6 +53,7 @@ func (p *partDecoder) reset() {
 	p.indexes.reset()
 	p.atomics.reset()
 	p.positions.reset()
+	p.locals.reset()
 }
 
 // name returns b as a string, which it allocates only if it has not seen it recently.

@@ -121,3 +121,32 @@ func (p *partDecoder) after(data []byte, t *messages.Turn) error {
 		return nil
 	}), data, at)
 }
+
+// decodedLocal is a part of a local transaction of two actors.
+type decodedLocal struct {
+	part  messages.LocalPart
+	first messages.Send
+	sends [1]*messages.Send
+}
+
+func (p *partDecoder) local(data []byte, t *messages.Turn) error {
+	if t.Local != nil {
+		return decodeKnown(data, t.GetLocal())
+	}
+	l := p.locals.next()
+	t.Local = &l.part
+	return orKnown(eachField(data, func(tag, number uint64, value []byte) error {
+		switch {
+		case tag == 1<<3|fixed64:
+			l.part.Transaction = number
+		case tag == 2<<3|length && l.part.Sends == nil:
+			l.part.Sends = append(l.sends[:0], &l.first)
+			return p.atomicCommand(value, &l.first)
+		case tag == 3<<3|length:
+			l.part.Payload = value
+		default:
+			return errRare
+		}
+		return nil
+	}), data, t.GetLocal())
+}

@@ -33,7 +33,7 @@ type decodedTurn struct {
 }
 
 // Decode is DecodeEffects. The next call overwrites the turns, their request IDs, state changes,
-// bucket writes, tasks, causes and positions, and the index changes, but nothing that these refer to.
+// bucket writes, tasks, causes, positions and local parts, and the index changes, but nothing that these refer to.
 func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	count := 0
 	err := eachField(data, func(tag, _ uint64, _ []byte) error {
@@ -144,6 +144,8 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Decides = number != 0
 		case 162<<3 | length:
 			return d.parts.after(value, t)
+		case 163<<3 | length:
+			return d.parts.local(value, t)
 		default:
 			if tag>>3 < rareTurnFields {
 				return unknownField("Turn", tag)

@@ -70,10 +70,16 @@ type activation struct {
 	// prepared and readLocks lock the actor; see locks.go. It never has both.
 	prepared  *preparedTurn
 	readLocks []readLock
+	// readersUpTo is the start time of the youngest reader that may share readLocks although commands wait.
+	readersUpTo int64
 	// readLocked is set while the activation is in runner.readLocked.
 	readLocked bool
 	// prepares is the method that most recently prepared a turn.
 	prepares *actors.Method
+	// lockTime is the recent mean duration of the actor's prepared turns.
+	lockTime meanTime
+	// crowd is set while the actor's transactions pass a gate.
+	crowd *crowd
 	// afterBatch, if set, is called once before the next batch starts.
 	afterBatch func()
 	backoff    turns.Backoff
@@ -125,7 +131,7 @@ func (as *activations) makeRoom() {
 
 // markIdle records that an actor has no requests, so that it may be passivated to free memory.
 func (as *activations) markIdle(a *activation) {
-	if !a.locked() && as.pool.Idle(a, as.env.Cfg.Steady()) {
+	if !a.locked() && !a.crowd.waits() && as.pool.Idle(a, as.env.Cfg.Steady()) {
 		as.weigh(a)
 		as.shrink()
 	}

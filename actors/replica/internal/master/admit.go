@@ -22,6 +22,10 @@ func (m *Master) Request(req *call.Request) {
 	case readsForSubscription(req):
 		m.eventReads.waiting = append(m.eventReads.waiting, req)
 		m.admitEventReads()
+	case req.Call.GetQuestion().GetEnterGate() != nil:
+		m.gates.enter(req)
+	case req.Call.GetQuestion().GetLeaveGate() != nil:
+		m.gates.leave(req)
 	case req.Call.GetQuestion() != nil:
 		m.admitQuestion(req, func() {})
 	case live.IsLongPoll(req.Call):
@@ -62,7 +66,7 @@ func (m *Master) noteBlocked() {
 // Pending is the number of unanswered requests, without those that wait for a transaction. Its decision may
 // need this group to serve again.
 func (m *Master) Pending() int {
-	if waiting := m.transactions.waitingRequests(); waiting > 0 {
+	if waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests(); waiting > 0 {
 		return m.ledger.pending - waiting - len(m.dedup.outcomes)
 	}
 	return m.ledger.pending
@@ -77,12 +81,17 @@ func (m *Master) ReturnTurns() {
 // admitCall answers a call that must not run, or queues it at its actor.
 func (m *Master) admitCall(req *call.Request) {
 	m.ledger.started(req)
+	m.admitTurn(m.ledger.newTurn(req))
+}
+
+// admitTurn is admitCall for a request that the ledger counts.
+func (m *Master) admitTurn(t *turn) {
+	req := t.req
 	c := req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 	if m.env.Observed() {
 		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
 	}
-	t := m.ledger.newTurn(req)
 	if d := t.Delivery; d.GetGiveUp() != "" {
 		m.endSend(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
 		return
@@ -166,6 +175,10 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 	}
 	if unlock := q.GetUnlock(); unlock != nil {
 		m.runner.unlock(req, unlock)
+		return
+	}
+	if hurry := q.GetHurry(); hurry != nil {
+		m.transactions.takeHurry(req, hurry.GetSend())
 		return
 	}
 	if err := query.Check(q); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,6 +21,8 @@ type atomicSend struct {
 	// reached the receiver. While neither is set, the master may discard the turn on its own, so that a partition
 	// without a majority locks no further actors.
 	loaded, unsure bool
+	// hurried is set once something older may wait for the transaction, and sentPatient once an attempt was patient.
+	hurried, sentPatient bool
 	// giveUp is the answer that the receiver is to log; nil while the send may run.
 	giveUp *messages.Rejection
 	// retryAt is the tick of the next attempt, or 0. reason is why the last attempt got no decision.
@@ -30,24 +33,33 @@ type atomicSend struct {
 // atomicRetryTicks is the pause after an attempt that got no decision.
 const atomicRetryTicks = 2
 
-// deliver makes one attempt.
-func (ts *transactions) deliver(p *preparedTurn) {
-	ts.env.At("replica.deliverAtomic")
+// nextCall returns the call of the turn's next atomic send.
+func (p *preparedTurn) nextCall() *messages.Call {
 	sends := p.row.GetSends()
 	next := sends[0]
 	locked := p.turn.Atomic.GetLocked()
 	cause := &messages.AtomicSend{
 		FromKind: next.GetFromKind(), FromKey: next.GetFromKey(), ReplyTo: next.GetReplyTo(), CorrelationId: next.GetCorrelationId(),
 		Locked: append(slices.Clip(locked), nameOf(p.act.ID)), Rest: sends[1:], Began: p.row.GetBegan(), GiveUp: p.giveUp,
-		After: &messages.LogPosition{Partition: p.act.pt.Number, Index: ts.state.Applied},
 	}
-	p.retryAt = 0
-	ended := &atomicAttempt{transactions: ts, prepared: p}
-	ts.env.Cfg.Submit(&messages.Call{
+	return &messages.Call{
 		Kind: next.GetKind(), Key: next.GetKey(), Method: next.GetMethod(), Payload: next.GetPayload(),
 		Request: p.row.GetRequest(), Cause: &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: cause}}, Trace: p.row.GetTrace(),
 		Elsewhere: true, // the actor is locked, so the wait for a master is short
-	}, func(reply *messages.Reply) {
+	}
+}
+
+// deliver makes one attempt.
+func (ts *transactions) deliver(p *preparedTurn) {
+	ts.env.At("replica.deliverAtomic")
+	c := p.nextCall()
+	cause := c.GetCause().GetAtomic()
+	cause.After = &messages.LogPosition{Partition: p.act.pt.Number, Index: ts.state.Applied}
+	cause.Patient = !p.hurried && ts.env.Writes(feature.PatientSends)
+	p.sentPatient = p.sentPatient || cause.GetPatient()
+	p.retryAt = 0
+	ended := &atomicAttempt{transactions: ts, prepared: p}
+	ts.env.Cfg.Submit(c, func(reply *messages.Reply) {
 		ended.reply = reply
 		ts.env.Post(ended)
 	})
@@ -86,15 +98,8 @@ func (a *atomicAttempt) Deliver() {
 // undelivered handles an attempt that got no decision.
 func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 	p.reason = actors.ErrorText(reply.GetMessage(), turns.ReasonBytes)
-	why, didNotRun := messages.Abort_ABORT_UNSPECIFIED, false
-	switch reply.GetCode() {
-	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED:
-		why, didNotRun = messages.Abort_ABORT_BUSY, true
-	case messages.Code_CODE_FAILED, messages.Code_CODE_NOT_FOUND:
-		why = messages.Abort_ABORT_FAILED
-	case messages.Code_CODE_INVALID:
-		why = messages.Abort_ABORT_INVALID
-	}
+	why := abortFor(reply.GetCode())
+	didNotRun := why == messages.Abort_ABORT_BUSY
 	neverSent := !p.loaded && !p.unsure
 	if ts.env.Planted("abort-though-sent") {
 		neverSent = true
@@ -112,6 +117,19 @@ func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 		p.giveUp = abortOf(why, reply.GetMessage())
 		ts.deliver(p)
 	}
+}
+
+// abortFor returns why an error of an atomic send ends its transaction; ABORT_UNSPECIFIED if another attempt may help.
+func abortFor(code messages.Code) messages.Abort {
+	switch code {
+	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED:
+		return messages.Abort_ABORT_BUSY
+	case messages.Code_CODE_FAILED, messages.Code_CODE_NOT_FOUND:
+		return messages.Abort_ABORT_FAILED
+	case messages.Code_CODE_INVALID:
+		return messages.Abort_ABORT_INVALID
+	}
+	return messages.Abort_ABORT_UNSPECIFIED
 }
 
 // abortTextBytes limits the reason of an abort, which every actor of the transaction logs.

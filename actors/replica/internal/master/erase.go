@@ -103,6 +103,7 @@ func (m *Master) erased(t *messages.Turn, index uint64) {
 		return // only its rejections were here
 	}
 	m.failures.Erase(actorOf(t))
+	m.contention.forget(actorOf(t))
 	m.env.Cfg.Crashes.Erase(t.GetKind(), t.GetKey())
 	m.failing.HurryTimers(t.GetOffset(), actorOf(t))
 }

@@ -15,14 +15,6 @@ import (
 // closedText is the message with which moveTo rejects.
 const closedText = "it is closed"
 
-func newLevel5Fixture(t *testing.T) *fixture {
-	f := newTransactionFixture(t)
-	f.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{PartitionCount: 1, Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true}}
-	}
-	return f
-}
-
 // wantErasedRejection checks that neither a retry nor a row shows closedText.
 func (f *fixture) wantErasedRejection(t *testing.T, retry *messages.Call) {
 	t.Helper()
@@ -99,18 +91,14 @@ func TestErasureWaitsForRejectionOnItsWay(t *testing.T) {
 
 // upgradeToLevel5 gives the fixture a table at level 5 that the cluster was not created with.
 func (f *fixture) upgradeToLevel5() {
-	f.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{PartitionCount: 1, Level: ring.Level5, Upgrade: &messages.Upgrade{Finalized: ring.Level5}}
-	}
+	f.setTable(&messages.Table{PartitionCount: 1, Level: ring.Level5, Upgrade: &messages.Upgrade{Finalized: ring.Level5}})
 }
 
 // restoreAtLevel5 gives the fixture the table of a new cluster with a restored backup.
 func (f *fixture) restoreAtLevel5() {
-	f.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{
-			PartitionCount: 1, RestoredBackup: "old", Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true},
-		}
-	}
+	f.setTable(&messages.Table{
+		PartitionCount: 1, RestoredBackup: "old", Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true},
+	})
 }
 
 func TestErasureReachesRejectionsFromBeforeLevel5(t *testing.T) {

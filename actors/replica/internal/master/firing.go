@@ -93,12 +93,12 @@ func (f *firing) fire(d *timers.Due, slot shared.Slot) {
 // fireWithoutKind handles a timer of a kind that this node lacks. It can only wait, or be removed.
 func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 	list, err := f.timersOf(d)
-	switch {
+	switch a := f.active.pool.Get(d.Actor); {
 	case err != nil:
 		f.ledger.abandon(t, f.env.ErrorReply(t.req.Call, rows.ReadError(err)))
 	case timers.Find(list, t.Fired) == nil:
 		f.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
-	case t.Fired.GetGiveUp():
+	case t.Fired.GetGiveUp() && (a == nil || a.prepared == nil):
 		e := &messages.Turn{Kind: d.Actor.Kind, Key: d.Actor.Key, Timers: []*messages.TimerChange{{Name: d.Name, WasDue: d.At}}}
 		f.sets.Change(t.pt, d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
 		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})

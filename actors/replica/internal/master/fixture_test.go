@@ -78,8 +78,8 @@ var (
 	get  = actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("counter", "Get")
 )
 
-func counter() *actors.Behavior {
-	return actors.Define("counter",
+func counter(options ...actors.Option) *actors.Behavior {
+	return actors.Define("counter", append(options,
 		actors.On(add, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
 			tx.State.Value += m.GetDelta()
 			return &counterpb.Count{Value: tx.State.GetValue()}, nil
@@ -89,9 +89,10 @@ func counter() *actors.Behavior {
 			return &counterpb.Count{}, nil
 		}),
 		actors.On(move, moveTo),
+		actors.On(moveHourly, scheduleMoves),
 		actors.Read(get, func(v actors.View[*counterpb.Counter], _ *counterpb.GetRequest) (*counterpb.Count, error) {
 			return &counterpb.Count{Value: v.State.GetValue()}, nil
-		}))
+		}))...)
 }
 
 func newFixture(t rapid.TB, limits shared.Limits) *fixture {

@@ -80,9 +80,8 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	if len(ix.all)+len(ix.missing) == 0 || (!done.Deleted && !writesState(a, done)) {
 		return
 	}
-	if !done.Deleted && ix.checked != a.Behavior && feature.Indexes.InUse(ix.env.Table()) {
-		ix.create(a.ID.Kind)
-		ix.checked = a.Behavior
+	if !done.Deleted && !ix.pipeline.keepsOpen {
+		ix.createFor(a)
 	}
 	if a.damaged {
 		ix.removeEntriesOf(a.ID)
@@ -99,6 +98,14 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 		if exists {
 			ix.changeEntry(x, ix.pipeline.open, apply.IndexPut, a.ID.Key, done.State)
 		}
+	}
+}
+
+// createFor adds the missing indexes of an actor that is about to be written. That closes the open entry.
+func (ix *indexes) createFor(a *activation) {
+	if len(ix.missing) > 0 && ix.checked != a.Behavior && feature.Indexes.InUse(ix.env.Table()) {
+		ix.create(a.ID.Kind)
+		ix.checked = a.Behavior
 	}
 }
 

@@ -51,11 +51,11 @@ type turn struct {
 	untracedTimers bool
 	// canonical caches the result of content.
 	canonical uint64
-	// began is when the turn's transaction began; 0 until it has prepared. From then on, the log may have the
-	// turn, so only its decision shows that it did not run.
-	began int64
-	// decision is set while the turn's decision is recorded.
-	decision *decision
+	// waitsSince is the steady time at which the turn began to wait for a lock, or 0.
+	waitsSince int64
+	// deadline is set by the first call of waitLeft.
+	deadline int64
+	transactionPart
 }
 
 func newLedger(env *shared.Env, log Log, partitions []*apply.Partition) ledger {
@@ -111,7 +111,7 @@ func (l *ledger) counterOf(req *call.Request) *int {
 
 func (l *ledger) newTurn(req *call.Request) *turn {
 	return &turn{
-		req: req, pt: l.partOf(req).Partition,
+		req: req, pt: l.partOf(req).Partition, transactionPart: transactionPart{patient: req.Call.GetCause().GetAtomic().GetPatient()},
 		Request: turns.Request{
 			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: req.Call.GetCause().GetAtomic(),
 			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
@@ -157,7 +157,8 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 // abandon answers a turn whose effects are dropped.
 func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 	t.leaveSession()
-	if t.began != 0 && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
+	t.visit.leave()
+	if t.logged && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
 		reply.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 	}
 	if t.read != nil {
@@ -167,6 +168,7 @@ func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 		l.answer(again, cloneReply(reply))
 	}
 	t.again = nil
+	t.traceAbort(reply)
 	l.answer(t.req, reply)
 }
 

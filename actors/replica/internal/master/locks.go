@@ -16,15 +16,19 @@ import (
 // queries. Other requests wait in its queue. That is harmless unless a request has locked other actors.
 //
 // Waiting in the order of actor IDs would prevent deadlocks too, but a transaction against that order could lose
-// forever, and a stalled transaction would stall ever more others. So age decides (wait-die, Rosenkrantz et al., 1978):
+// forever, and a stalled transaction would stall ever more others. So age decides:
 //
-//	arrives        at a prepared turn              at a read lock
-//	atomic send    waits if older, else conflict   ends the lock if older, else conflict
-//	reader         waits                           shares the lock if older or if no command waits, else waits
+//	arrives        at a younger lock                           at an older lock
+//	atomic send    hurries a transaction; ends a read lock     waits while it is patient, then has a conflict
+//	reader         hurries a transaction; shares a read lock   waits, or shares a read lock if no command waits
 //
-// No transaction waits for a reader, and waits among transactions, and among readers, go in one direction of age. So
-// they form no cycle. A transaction or reader that starts again keeps its age, so it becomes the oldest and finishes.
-// Clocks affect only who wins.
+// Whoever hurries a transaction waits for it, and ends the patience of its sends; see hurry.go. In a cycle of waits, the
+// youngest member waits for an older one, and an older one waits for it. So it has a conflict or loses its read lock, and no
+// cycle lasts. A transaction or reader that starts again keeps its age, so it becomes the oldest and finishes. Clocks
+// affect only who wins.
+//
+// Without patience, this is wait-die (Rosenkrantz et al., 1978). But most sends are younger than the locks that they
+// meet, so most attempts at busy actors would be wasted.
 //
 // A read lock is in memory, and may end at any time. The reader asks afterwards whether it lasted; see
 // actors/node/together.go.
@@ -54,23 +58,49 @@ func (a *activation) mayLock(t *turn) bool {
 	return (t.Method == a.prepares && a.prepares != nil) || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
 }
 
-// checkQueue applies mayWait to the queue of a locked actor. It is necessary whenever a lock begins.
+// checkQueue applies mayWait to the queue of a locked actor. It is necessary whenever the locks change, and at each tick.
 func (rn *runner) checkQueue(a *activation) {
-	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool { return !rn.mayWait(a, t) })
+	stalled := a.prepared != nil && a.prepared.stalled(rn.env)
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		unaffected := t.waitsSince != 0 && t.Atomic == nil && t.read == nil && !stalled
+		return !unaffected && !rn.mayWait(a, t)
+	})
 }
 
 // mayWait reports whether a turn may wait for a locked actor. If not, the turn is answered.
 func (rn *runner) mayWait(a *activation, t *turn) bool {
-	if refusal := a.refusalOfStalled(rn.env); refusal != nil && (t.readLock() == nil || a.prepared.lastedOver(readerPatience, rn.env)) {
+	p := a.prepared
+	reader := t.readLock()
+	if refusal := a.refusalOfStalled(rn.env); refusal != nil && (reader == nil || p.lastedOver(readerPatience, rn.env)) {
 		rn.env.Reached("a request was refused behind a stalled transaction")
+		rn.contention.endWait(a.ID, t)
 		rn.ledger.abandon(t, refusal)
 		return false
 	}
-	if t.Atomic == nil || rn.env.Planted("transactions-always-wait") {
+	if p != nil || !t.Query() {
+		rn.contention.beginWait(t)
+	}
+	if p != nil && reader != nil && reader.GetBegan() <= p.row.GetBegan() {
+		rn.transactions.hurry(p)
+	}
+	if t.Atomic == nil || rn.env.Planted("transactions-always-wait") || rn.sendMayWait(a, t) {
 		return true
 	}
+	rn.contention.addConflict(a.ID, t)
+	why := abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked")
+	if t.sender != nil {
+		rn.ledger.answer(t.req, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
+	} else {
+		rn.recorder.recordEnd(a.ID, t, why)
+	}
+	return false
+}
+
+// sendMayWait applies the rules of age to an atomic send.
+func (rn *runner) sendMayWait(a *activation, t *turn) bool {
 	if p := a.prepared; p != nil && older(t.Atomic, p) {
 		rn.env.Reached("a transaction waited for another")
+		rn.transactions.hurry(p)
 		return true
 	}
 	if a.prepared == nil && !slices.ContainsFunc(a.readLocks, func(l readLock) bool { return l.began <= t.Atomic.GetBegan() }) {
@@ -78,8 +108,10 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 		a.readLocks = nil
 		return true
 	}
-	rn.recorder.recordEnd(a.ID, t, abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked"))
-	return false
+	if !rn.mode.Allows(shared.ActivityRecord) {
+		return true // until a tick after the pause
+	}
+	return t.patient && rn.env.Cfg.Steady()-t.waitsSince < int64(patienceMax)
 }
 
 // older reports whether the transaction of a send is older than that of a prepared turn. An actor starts one
@@ -106,10 +138,13 @@ func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
 		return nil
 	}
 	lock := a.prepared.describe(env)
+	cause := fmt.Sprint("partition ", lock.GetPartition())
+	if a.prepared.held {
+		cause = "a slow actor of the kind " + lock.GetWaitsFor().GetKind() // the caller may not be allowed to know its key
+	}
 	return &messages.Reply{
 		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 4 * shared.QueueRetryMs,
-		Message: fmt.Sprintf("%s is locked by a transaction that waits for partition %d; retry later, or see 'ringmaster status'",
-			a.ID, lock.GetPartition()),
+		Message: fmt.Sprintf("%s is locked by a transaction that waits for %s; retry later, or see 'ringmaster status'", a.ID, cause),
 	}
 }
 
@@ -126,8 +161,7 @@ func (a *activation) frontQueries() int {
 	commandWaits := slices.ContainsFunc(a.queue, func(t *turn) bool { return !t.Query() })
 	return a.toFront(func(t *turn) bool {
 		lock := t.readLock()
-		return t.Query() && (lock == nil || !commandWaits ||
-			slices.ContainsFunc(a.readLocks, func(l readLock) bool { return lock.GetBegan() <= l.began }))
+		return t.Query() && (lock == nil || !commandWaits || lock.GetBegan() <= a.readersUpTo)
 	})
 }
 
@@ -143,12 +177,20 @@ func (a *activation) toFront(selects func(*turn) bool) (n int) {
 	return n
 }
 
-// addReadLock locks an actor whose query has just run, and returns the lock's ID.
+// addReadLock locks an actor whose query has just run, and returns the lock's ID. The readers that are queued by then share
+// the first lock. In the order of the queue, each command between them would cost a round trip.
 func (rn *runner) addReadLock(a *activation, ask *messages.ReadLock) uint64 {
 	if !a.readLocked {
 		a.readLocked = true
 		rn.readLocked = append(rn.readLocked, a)
 	}
+	if len(a.readLocks) == 0 {
+		a.readersUpTo = 0
+		for _, t := range a.queue {
+			a.readersUpTo = max(a.readersUpTo, t.readLock().GetBegan())
+		}
+	}
+	a.readersUpTo = max(a.readersUpTo, ask.GetBegan())
 	lease := time.Duration(ask.GetLeaseMs()) * time.Millisecond
 	lock := readLock{id: rn.env.Cfg.Rand.Uint64() | 1, began: ask.GetBegan(), until: rn.env.Tick + 1 + uint64(lease/rn.env.Cfg.Limits.Tick)}
 	a.readLocks = append(a.readLocks, lock)
@@ -181,9 +223,12 @@ func (rn *runner) endReadLocks(tick uint64) {
 func (rn *runner) removeReadLocks(a *activation, ends func(readLock) bool) bool {
 	before := len(a.readLocks)
 	a.readLocks = slices.DeleteFunc(a.readLocks, ends)
-	if len(a.readLocks) == before {
-		return false
+	ended := len(a.readLocks) < before
+	if len(a.readLocks) > 0 && slices.ContainsFunc(a.queue, func(t *turn) bool { return t.Atomic != nil }) {
+		rn.checkQueue(a) // which may end the other locks
 	}
-	rn.startOrIdle(a)
-	return true
+	if before > 0 && len(a.readLocks) == 0 {
+		rn.startOrIdle(a)
+	}
+	return ended
 }

@@ -55,6 +55,8 @@ type Master struct {
 	backups     backups
 	failures    turns.Failures
 	liveQueries *live.Queries
+	gates       gates
+	contention  contention
 	// limiter is nil except in partition 0.
 	limiter *limiter
 	// The parts in speculation are replaced by each reset.
@@ -82,6 +84,8 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	m.backups = backups{
 		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
 	}
+	m.gates = gates{env: env, ledger: &m.ledger}
+	m.contention = contention{env: env}
 	m.liveQueries = live.New(env, state, m)
 	if env.Group.First() == ring.SystemPartition {
 		m.limiter = newLimiter(m)
@@ -125,6 +129,9 @@ func (m *Master) Tick() {
 	m.runner.checkSlowActors()
 	m.runner.endReadLocks(m.env.Tick)
 	m.transactions.ticked()
+	m.gates.ticked()
+	m.crowds.ticked()
+	m.contention.ticked()
 	m.reads.ticked()
 	m.tasks.Tick()
 	m.tickLiveQueries()

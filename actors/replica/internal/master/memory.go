@@ -5,6 +5,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -99,14 +100,20 @@ func largeBytes(req *call.Request) int {
 	return 0
 }
 
-// refuseEffects returns the reply to a turn whose tasks or transaction would wait in memory that is full, or nil.
+// refuseEffects returns the reply to a turn whose tasks or transaction can't start, as when memory is full, or nil.
 // Only the handler shows whether a turn has any. Its activation has seen the effects, and must be released.
 func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messages.Reply {
 	e := &done.Effects
 	if len(e.Works)+len(e.Atomic) == 0 || !done.Ran || done.Err != nil || done.Panic != nil || actors.ReservedKind(a.ID.Kind) {
 		return nil
 	}
+	if len(e.Atomic) > 0 && t.req.Call.GetCause().GetReport() != nil {
+		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: protocol.AtomicInReport}
+	}
 	if len(e.Atomic) > 0 && !rn.transactions.hasRoom(t) {
+		if t.Atomic == nil {
+			rn.env.Transactions.Overloaded.Add(1)
+		}
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
 			Message: "the node of the actor's master has no memory for more transactions (--memory); nothing was changed; retry later",

@@ -61,6 +61,8 @@ type pipeline struct {
 	partials int
 	// newest maps a partition's offset to the newest uncommitted batch with a turn of that partition, or to nil.
 	newest []*batch
+	// keepsOpen is set while the turns of a local transaction are recorded.
+	keepsOpen bool
 }
 
 // batch collects the effects of many turns, which become one log entry. Its fields show its stage:
@@ -90,6 +92,8 @@ type batch struct {
 	erases bool
 	// prepared and decided are the turns of transactions that the batch prepares and decides.
 	prepared, decided []*preparedTurn
+	// outcomes counts the transactions whose first actors the batch answers.
+	outcomes struct{ committed, local, rejected uint64 }
 	// urgent is set if a query or the turn of a fast handler waits for the batch.
 	urgent bool
 	// sealed holds the actors that must get no further turn in this batch. partial is set if such a turn
@@ -128,6 +132,7 @@ func (p *pipeline) addTurn(e *messages.Turn) {
 
 // closeOpen queues the open batch, and opens the next one.
 func (p *pipeline) closeOpen() {
+	shared.Invariant(!p.keepsOpen, "an entry was closed within a local transaction")
 	p.queue = append(p.queue, p.open)
 	p.open = &batch{number: p.open.number + 1, entry: &messages.Entry{Term: p.term}}
 }

@@ -98,6 +98,8 @@ func (l *ledger) startPrepared(stored apply.Prepared) *turn {
 	t.digest = e.GetDigest()
 	t.canonical = cmp.Or(e.GetContent(), e.GetDigest())
 	t.began = stored.GetBegan()
+	t.logged = true
+	t.Fired = e.GetCause().GetFired()
 	t.took = time.Duration(e.GetDurationUs()) * time.Microsecond
 	return t
 }

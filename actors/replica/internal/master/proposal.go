@@ -51,7 +51,7 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 // request ID can have unknown fields.
 func ordinary(t *messages.Turn) bool {
 	if (t.State != nil && len(t.State.GetWhole()) == 0) || t.Rejection != nil || t.Cause != nil || t.Fenced ||
-		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil {
+		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil || t.Local != nil {
 		return false
 	}
 	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&

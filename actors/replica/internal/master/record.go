@@ -171,11 +171,16 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if cause := t.req.Call.GetCause(); cause != nil {
 		size += rc.recordCause(e, cause)
 	}
-	if d := t.decision; d != nil {
+	if t.local != nil {
+		e.Local = t.local
+		size += localBytes(t.local)
+	} else if d := t.decision; d != nil {
 		e.Decides, e.After = true, d.after
-	} else if t.Atomic != nil && mayHaveData(e.GetRejection()) {
+	}
+	if t.decision == nil && t.Atomic != nil && mayHaveData(e.GetRejection()) {
 		rc.noteRejection(t)
 	}
+	t.visit.leave()
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
@@ -225,7 +230,7 @@ func (rc *recorder) appendUnanswered(t *turn, e *messages.Turn, size int) {
 }
 
 func (rc *recorder) closeIfFull() {
-	if rc.pipeline.open.bytes > rc.env.Cfg.Limits.EntryBytes {
+	if rc.pipeline.open.bytes > rc.env.Cfg.Limits.EntryBytes && !rc.pipeline.keepsOpen {
 		rc.env.Reached("an entry was full")
 		rc.pipeline.closeOpen()
 	}

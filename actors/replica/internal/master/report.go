@@ -118,7 +118,7 @@ const idleWindow = int64(time.Second)
 // Idle reports whether the master has nothing to do soon.
 func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
-	case m.kinds.newer.counting(), !m.failing.Idle(), !m.liveQueries.Idle(), len(m.runner.readLocked) > 0:
+	case m.kinds.newer.counting(), !m.failing.Idle(), !m.liveQueries.Idle(), len(m.runner.readLocked)+len(m.gates.all) > 0:
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false

@@ -38,6 +38,8 @@ type runner struct {
 	recorder *recorder
 	// transactions and the runner use each other: a turn prepares, and its decision starts the next turn.
 	transactions *transactions
+	crowds       *crowds
+	contention   *contention
 	// readLocked lists the actors that have had a read lock since the last tick.
 	readLocked []*activation
 
@@ -70,7 +72,7 @@ func (run *turnRun) Deliver() {
 // enqueue queues a turn at its actor, which it activates if necessary.
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
-	if a.locked() && !rn.mayWait(a, t) {
+	if rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
 	}
 	a.queue = append(a.queue, t)
@@ -87,10 +89,13 @@ func (rn *runner) start(a *activation) {
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
 		rn.refuseBackingOff(a, left)
-		if len(a.queue) == 0 {
-			rn.active.markIdle(a)
-			return
-		}
+	}
+	if a.crowd != nil {
+		rn.crowds.divert(a)
+	}
+	if len(a.queue) == 0 {
+		rn.active.markIdle(a)
+		return
 	}
 	if rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
 		return
@@ -118,6 +123,7 @@ func (rn *runner) start(a *activation) {
 	for i, t := range run.requests {
 		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
 		run.Turns[i].Trace = t.req.Call.GetTrace()
+		rn.contention.endWait(a.ID, t)
 		if i > 0 && rn.env.Planted("caller-of-batch") {
 			run.Turns[i].Caller, run.Turns[i].Claims = run.Turns[0].Caller, run.Turns[0].Claims
 		}
@@ -199,6 +205,11 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 		if timer == nil {
 			rn.env.Reached("a timer was changed just before it fired")
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
+			return true
+		}
+		if protocol.IsExpiry(change) && !t.Fired.GetGiveUp() && shared.PrecedeExpiry(a.timers, timer.GetDue()) {
+			// The earlier timer may wait for another attempt, or at a gate.
+			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs})
 			return true
 		}
 		method, ok := a.Behavior.Method(timer.GetMethod())
@@ -365,6 +376,9 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	case len(done.Effects.Atomic) > 0:
 		t.took = done.Took
 		rn.transactions.prepare(a, t, &done.Effects)
+	case t.sender != nil:
+		t.took = done.Took
+		rn.transactions.recordLocal(a, t, &done.Effects, reply)
 	default:
 		if a.prepares == t.Method && done.Effects.Rejection == nil {
 			a.prepares = nil
@@ -382,6 +396,8 @@ func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
 		return
 	}
 	t.leaveSession()
+	t.visit.leave()
+	t.traceAbort(reply)
 	b := rn.pipeline.newest[t.pt.Offset]
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
 		g := gatedReply{req, cloneReply(reply)}

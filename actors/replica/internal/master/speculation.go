@@ -11,7 +11,7 @@ import (
 )
 
 // speculation holds the parts of a master that may depend on uncommitted turns. Each part uses only the parts
-// declared before it, except that the runner also calls the transactions.
+// declared before it, except that the runner also calls the transactions and the crowds.
 type speculation struct {
 	pipeline *pipeline
 	sessions *sessions
@@ -26,6 +26,7 @@ type speculation struct {
 	firing   *firing
 
 	transactions *transactions
+	crowds       *crowds
 
 	eventReads eventReads
 }
@@ -61,13 +62,14 @@ func (m *Master) speculate() {
 	s.runner = &runner{
 		env: env, log: m.log, mode: m.mode, reader: m.reader, host: m.host, ledger: ledger, clock: m.clock,
 		reads: &m.reads, kinds: &m.kinds, failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets,
-		tasks: s.tasks, recorder: s.recorder,
+		tasks: s.tasks, recorder: s.recorder, contention: &m.contention,
 	}
 	s.transactions = &transactions{
 		env: env, state: state, mode: m.mode, ledger: ledger, pipeline: s.pipeline, sessions: s.sessions, active: s.active,
-		recorder: s.recorder, runner: s.runner,
+		recorder: s.recorder, runner: s.runner, admit: m.admitTurn,
 	}
-	s.runner.transactions = s.transactions
+	s.crowds = &crowds{env: env, ledger: ledger, runner: s.runner}
+	s.runner.transactions, s.runner.crowds = s.transactions, s.crowds
 	s.eventReads = eventReads{quota: env.NewQuota()}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
@@ -87,6 +89,8 @@ func (m *Master) reset() {
 	m.backups.drop()
 	m.active.dropAll()
 	m.transactions.drop()
+	m.crowds.drop()
+	m.gates.drop()
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER
 		decides := len(b.decided) > 0 // the next master decides again

@@ -3,6 +3,7 @@ package master
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
@@ -30,6 +31,8 @@ import (
 // A prepared turn may be discarded only if the next send can never run. An error does not show that, because a
 // duplicate may still be on its way. So the receiver logs each refusal as the send's answer, with a
 // messages.Abort; see atomic_sends.go for the exception.
+//
+// Actors of one group need none of these entries; see local_transactions.go.
 type transactions struct {
 	env      *shared.Env
 	state    *apply.State
@@ -40,16 +43,40 @@ type transactions struct {
 	active   *activations
 	recorder *recorder
 	runner   *runner
+	// admit takes the atomic send of a local transaction.
+	admit func(*turn)
 
 	numbers atomicNumbers
 	// open lists the undecided turns, oldest first, and those that were decided since the last tick.
 	open []*preparedTurn
 	// ready are the turns whose decisions are known, but not recorded yet.
 	ready []*preparedTurn
+	// hurried are the turns whose next actors may have to learn of it; see hurry.go.
+	hurried []*preparedTurn
 	// delayed are the turns that start again at the next tick.
 	delayed []*preparedTurn
 	// usage is the master's part of shared.Totals.Prepared.
 	usage shared.Usage
+}
+
+// transactionPart is what a turn knows of its transaction.
+type transactionPart struct {
+	// began is when the transaction began, or 0.
+	began int64
+	// decision and local are set while the turn is recorded.
+	decision *decision
+	local    *messages.LocalPart
+	// sender is the previous actor's turn in a local transaction.
+	sender *preparedTurn
+	// visit is set once the turn was sent to a gate.
+	visit *visit
+	// conflicts counts the attempts that have lost a conflict.
+	conflicts uint32
+	// logged is set once the log may have the turn, so only its decision shows that it did not run. needsLog is set once
+	// its transaction has turned out not to be local.
+	logged, needsLog bool
+	// patient is set while an atomic send may wait for an older lock.
+	patient bool
 }
 
 // preparedTurn is a turn from its handler's return until the commit of its decision.
@@ -57,8 +84,14 @@ type preparedTurn struct {
 	act  *activation
 	turn *turn
 	row  *messages.PreparedTurn
-	// since is the tick from which this master has had the turn.
-	since uint64
+	// since is the tick from which this master has had the turn, and lockedAt the steady time.
+	since    uint64
+	lockedAt int64
+	// held is set if the turn is only in memory, because its transaction is local. next is then the next actor's turn,
+	// and heldBytes the size of the transaction so far.
+	held      bool
+	next      *turn
+	heldBytes int
 	// weight is its part of transactions.usage.
 	weight int
 	atomicSend
@@ -80,33 +113,43 @@ type decision struct {
 func (p *preparedTurn) undecided() bool { return p.act.prepared == p }
 
 func (ts *transactions) lock(a *activation, t *turn, row *messages.PreparedTurn) *preparedTurn {
-	a.prepared = &preparedTurn{act: a, turn: t, row: row, since: ts.env.Tick, numbers: &reservation{}}
+	a.prepared = &preparedTurn{act: a, turn: t, row: row, since: ts.env.Tick, lockedAt: ts.env.Cfg.Steady(), numbers: &reservation{}}
 	ts.open = append(ts.open, a.prepared)
 	return a.prepared
 }
 
-// prepare locks an actor whose turn has atomic sends, and logs the turn's effects.
+// prepare locks an actor whose turn has atomic sends, and holds or logs the turn's effects.
 func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	ts.env.At("replica.prepare")
 	p := ts.lock(a, t, preparedRow(a, t, done))
 	if t.Atomic != nil {
-		id := t.req.Call.GetRequest()
 		t.began = t.Atomic.GetBegan()
-		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
-	} else {
-		if t.began == 0 {
-			t.began, _ = ts.env.Cfg.ClusterTime()
-		}
-		p.row.Request = ts.numbers.reserve(p.numbers)
+	} else if t.began == 0 {
+		t.began, _ = ts.env.Cfg.ClusterTime()
 	}
 	p.row.Began, a.prepares = t.began, t.Method
+	size := preparedBytes(p.row)
+	ts.weigh(p, size)
+	if !ts.hold(p, size) {
+		ts.logPrepared(p, size)
+	}
+}
 
+// logPrepared numbers the next send of a prepared turn, and adds the turn to the open entry.
+func (ts *transactions) logPrepared(p *preparedTurn, size int) {
+	a, t := p.act, p.turn
+	if t.Atomic != nil {
+		id := t.req.Call.GetRequest()
+		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
+		p.hurried = !t.patient
+	} else {
+		p.row.Request = ts.numbers.reserve(p.numbers)
+	}
+	t.logged = true
 	ts.pipeline.makeWay(a.ID)
 	b := ts.pipeline.open
 	b.prepared = append(b.prepared, p)
 	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
-	size := preparedBytes(p.row)
-	ts.weigh(p, size)
 	ts.recorder.appendUnanswered(t, e, size)
 	if ts.env.Planted("atomic-send-ungated") {
 		b.prepared = b.prepared[:len(b.prepared)-1]
@@ -123,6 +166,11 @@ func (ts *transactions) committed(b *batch) {
 		ts.deliver(p)
 	}
 	b.prepared, b.decided = nil, nil
+	if n, counts := b.outcomes, &ts.env.Transactions; n.committed+n.rejected > 0 {
+		counts.Committed.Add(n.committed)
+		counts.Local.Add(n.local)
+		counts.Rejected.Add(n.rejected)
+	}
 }
 
 // decide takes the decision of a prepared turn.
@@ -134,92 +182,151 @@ func (ts *transactions) decide(p *preparedTurn, d *decision) {
 
 // advance records the known decisions. They wait during a backup's pause, a transfer and a split.
 func (ts *transactions) advance() {
-	if len(ts.ready) == 0 {
+	if len(ts.ready)+len(ts.hurried) == 0 {
 		return
 	}
 	allowed := ts.mode.Allows(shared.ActivityBackground)
 	if ts.env.Planted("decision-in-pause") {
 		allowed = allowed || ts.mode.Is(shared.BlockPaused)
 	}
-	if allowed {
-		ts.ready = slices.DeleteFunc(ts.ready, ts.record)
+	if !allowed {
+		return
+	}
+	ts.passHurry()
+	ready := ts.ready
+	ts.ready = nil // recording a decision can cause others
+	for _, p := range ready {
+		if p.held {
+			ts.abortLocal(p)
+		} else if !ts.record(p) {
+			ts.ready = append(ts.ready, p)
+		}
 	}
 }
 
 // record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
 func (ts *transactions) record(p *preparedTurn) bool {
 	a, t, why := p.act, p.turn, p.decision.rejection
-	changes := why == nil || (why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && shared.Expires(a.Behavior))
+	aborted := why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+	changes := why == nil || (!aborted && (shared.Expires(a.Behavior) || t.Fired != nil))
 	if changes && !a.warm && !ts.runner.loadFor(p) {
 		return false
 	}
 	ts.env.At("replica.decide")
 	ts.pipeline.makeWay(a.ID)
-	b := ts.pipeline.open
-	a.prepared = nil
-	b.decided = append(b.decided, p)
-	ts.usage.Add(&ts.env.Prepared, -p.weight)
-	if why != nil && !ts.env.Planted("aborted-state-kept") {
-		ts.active.release(a) // its memory has the discarded effects
-	}
-	if t.req.Span != nil {
-		t.req.Span.Phase("commit")
-	}
-	t.decision = p.decision
-	switch {
-	case why == nil:
-		done := effectsOf(p.row)
-		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
-	case why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || t.Atomic != nil:
-		ts.recorder.record(a, t, ts.rejected(a, why), &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
-	default:
+	ts.pipeline.open.decided = append(ts.pipeline.open.decided, p)
+	ts.unlock(p)
+	if aborted && t.Atomic == nil {
+		// Without an answer in the log, the request may run again.
+		ts.recorder.appendUnanswered(t, &messages.Turn{
+			Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
+		}, len(why.GetMessage()))
 		ts.abort(p)
+	} else {
+		ts.recordAnswer(p)
 	}
-	t.decision = nil
-	a.promoteWaiting(protocol.StartsTransaction(p.row))
-	ts.runner.startOrIdle(a)
+	ts.startNext(p)
 	return true
 }
 
+// unlock ends the lock of a turn that has its decision.
+func (ts *transactions) unlock(p *preparedTurn) {
+	a := p.act
+	a.prepared = nil
+	a.lockTime.add(min(time.Duration(ts.env.Cfg.Steady()-p.lockedAt), lockTimeMax))
+	ts.usage.Add(&ts.env.Prepared, -p.weight)
+	if p.decision.rejection != nil && !ts.env.Planted("aborted-state-kept") {
+		ts.active.release(a) // its memory has the discarded effects
+	}
+	if span := p.turn.req.Span; span != nil {
+		span.Phase("commit")
+	}
+}
+
+// startNext continues with the queue of an unlocked actor.
+func (ts *transactions) startNext(p *preparedTurn) {
+	p.act.promoteWaiting(protocol.StartsTransaction(p.row))
+	ts.runner.startOrIdle(p.act)
+}
+
+// recordAnswer records the effects or the rejection of an unlocked turn.
+func (ts *transactions) recordAnswer(p *preparedTurn) {
+	a, t, why := p.act, p.turn, p.decision.rejection
+	switch counts := &ts.pipeline.open.outcomes; {
+	case t.Atomic != nil:
+	case why != nil:
+		counts.rejected++
+	case p.held:
+		counts.local++
+		counts.committed++
+	default:
+		counts.committed++
+	}
+	ts.env.ReachedIf(t.Fired != nil, "a timer started a transaction")
+	ts.env.ReachedIf(t.Task != nil, "a task's result started a transaction")
+	t.decision = p.decision
+	if why == nil {
+		done := effectsOf(p.row)
+		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
+	} else {
+		ts.recorder.record(a, t, ts.rejected(p), &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
+	}
+	t.decision = nil
+}
+
 // rejected returns the effects of a discarded turn. An abort is an error, so it does not count as a command.
-func (ts *transactions) rejected(a *activation, why *messages.Rejection) *actors.Effects {
-	done := &actors.Effects{Rejection: why}
-	if why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && a.version > 0 {
-		done.Timers = protocol.RestartExpiry(a.timers, a.Behavior.ExpireAfter(), ts.runner.clock.Now())
+func (ts *transactions) rejected(p *preparedTurn) *actors.Effects {
+	a := p.act
+	done := &actors.Effects{Rejection: p.decision.rejection}
+	if done.Rejection.GetAbort() != messages.Abort_ABORT_UNSPECIFIED {
+		return done
+	}
+	now := ts.runner.clock.Now()
+	if a.version > 0 {
+		done.Timers = protocol.RestartExpiry(a.timers, a.Behavior.ExpireAfter(), now)
+	}
+	if !ts.env.Planted("rejected-timer-kept") {
+		// If this node can't read the schedule, the timer stays due, and its next firing reports that.
+		advanced, _ := protocol.AdvanceTimer(a.timers, p.turn.Fired, now)
+		done.Timers = append(done.Timers, advanced...)
 	}
 	return done
 }
 
-// abort ends an attempt at the transaction's first actor, without an answer in the log. After a conflict, the
-// request runs again.
+// abort ends an attempt at the transaction's first actor. After a conflict, the request runs again.
 func (ts *transactions) abort(p *preparedTurn) {
 	a, t, why := p.act, p.turn, p.decision.rejection
-	ts.recorder.appendUnanswered(t, &messages.Turn{
-		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
-	}, len(why.GetMessage()))
 	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
-		ts.env.Reached("a transaction started again after a conflict")
 		ts.restart(p)
 		return
 	}
-	ts.runner.answerFailure(t, abortReply(t, why))
+	reply := abortReply(t, why)
+	if reply.GetCode() == messages.Code_CODE_OVERLOADED {
+		ts.env.Transactions.Overloaded.Add(1)
+	} else {
+		ts.env.Transactions.Failed.Add(1)
+	}
+	ts.runner.answerFailure(t, reply)
 	if t.Delivery != nil {
 		ts.runner.returnSendsOf(a, t.From())
 	}
 }
 
-// restartTicks is the age up to which a transaction starts again immediately after a conflict. An older one starts again
-// only at the next tick: it probably keeps losing to a slow transaction or reader, and each attempt writes to several logs.
+// restartTicks is the age up to which a transaction without patient sends starts again immediately after a conflict. An older
+// one waits for the next tick: it probably keeps losing to a slow transaction or reader, and each attempt writes to several logs.
 const restartTicks = 2
 
 // restart runs a turn again. A send is never delayed, because later sends would overtake it.
 func (ts *transactions) restart(p *preparedTurn) {
-	now, _ := ts.env.Cfg.ClusterTime()
-	if p.turn.Delivery == nil && now-p.turn.began >= int64(restartTicks*ts.env.Cfg.Limits.Tick) {
+	t := p.turn
+	ts.env.Reached("a transaction started again after a conflict")
+	if ts.env.Writes(feature.PatientSends) {
+		ts.runner.crowds.lostConflict(p)
+	} else if now, _ := ts.env.Cfg.ClusterTime(); t.Delivery == nil && now-t.began >= int64(restartTicks*ts.env.Cfg.Limits.Tick) {
 		ts.delayed = append(ts.delayed, p)
-	} else {
-		p.act.requeue([]*turn{p.turn})
+		return
 	}
+	p.act.requeue([]*turn{t})
 }
 
 // drop redirects the delayed turns.
@@ -252,7 +359,10 @@ func (ts *transactions) load() error {
 			b = placeholder(e.GetKind(), e.GetBehaviorVersion())
 		}
 		p := ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn)
-		p.loaded = true
+		p.loaded, p.hurried = true, true
+		if err := ts.runner.tasks.RecallPrepared(t.pt, t.req); err != nil {
+			return err
+		}
 		ts.weigh(p, preparedBytes(p.row))
 		if id := e.GetRequest(); id != nil {
 			s := ts.sessions.get(t.pt, id.GetClient())
@@ -301,8 +411,8 @@ func (rn *runner) loadFor(p *preparedTurn) bool {
 	return err == nil
 }
 
-// ticked restarts the delayed turns, repeats the deliveries that got no decision, and frees the requests that wait
-// for stalled transactions.
+// ticked restarts the delayed turns, repeats the deliveries that got no decision, and frees the requests that have
+// waited too long.
 func (ts *transactions) ticked() {
 	if ts.mode.Allows(shared.ActivityRecord) {
 		delayed := ts.delayed
@@ -316,8 +426,9 @@ func (ts *transactions) ticked() {
 		if p.retryAt != 0 && p.retryAt <= ts.env.Tick {
 			ts.deliver(p)
 		}
+		ts.runner.checkQueue(p.act)
+		ts.runner.refuseOverdue(p.act)
 		if p.stalled(ts.env) {
-			ts.runner.checkQueue(p.act)
 			ts.dropOldRetries(p.turn)
 		}
 	}

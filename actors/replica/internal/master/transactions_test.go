@@ -20,7 +20,8 @@ import (
 
 var move = actors.NewCommand[*wrapperspb.StringValue, *counterpb.Count]("counter", "Move")
 
-// moveTo adds 1 to its counter and, atomically, to those that the request lists. Some keys make it fail.
+// moveTo adds 1 to its counter and, atomically, to those that the request lists. With "b>c", b sends to c. Some keys
+// make it fail.
 func moveTo(tx *actors.Tx[*counterpb.Counter], keys *wrapperspb.StringValue) (*counterpb.Count, error) {
 	switch tx.Actor().Key {
 	case "rejects":
@@ -30,7 +31,8 @@ func moveTo(tx *actors.Tx[*counterpb.Counter], keys *wrapperspb.StringValue) (*c
 	}
 	tx.State.Value++
 	for key := range strings.FieldsSeq(keys.GetValue()) {
-		move.Send(tx, key, &wrapperspb.StringValue{}, actors.Atomic())
+		key, further, _ := strings.Cut(key, ">")
+		move.Send(tx, key, wrapperspb.String(further), actors.Atomic())
 	}
 	return &counterpb.Count{Value: tx.State.GetValue()}, nil
 }
@@ -41,10 +43,26 @@ func newTransactionFixture(t *testing.T) *fixture {
 
 func newLimitedTransactionFixture(t *testing.T, limits shared.Limits) *fixture {
 	f := newFixture(t, limits)
-	f.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{Upgrade: &messages.Upgrade{Finalized: ring.Level4, FromStart: true}}
-	}
+	f.setTable(&messages.Table{Upgrade: &messages.Upgrade{Finalized: ring.Level4, FromStart: true}})
 	return f
+}
+
+// newLocalFixture returns a master whose transactions are local.
+func newLocalFixture(t *testing.T) *fixture {
+	f := newFixture(t, shared.Limits{})
+	f.setTable(&messages.Table{PartitionCount: 1, Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true}})
+	return f
+}
+
+// newLevel5Fixture returns a master that takes each receiver for an actor of another group.
+func newLevel5Fixture(t *testing.T) *fixture {
+	f := newLocalFixture(t)
+	f.env.Cfg.PartitionOf = func(string, string) uint64 { return 2 }
+	return f
+}
+
+func (f *fixture) setTable(table *messages.Table) {
+	f.env.Cfg.Table = func() *messages.Table { return table }
 }
 
 func moveOf(key, others string, sequence uint64) *messages.Call {
@@ -103,15 +121,17 @@ func TestTransactionIsAllOrNothing(t *testing.T) {
 		"b c 4 5 6 7 8 9 10 11 12 13 14 15 16":    {messages.Code_CODE_OK, "", 1},
 		"b c 4 5 6 7 8 9 10 11 12 13 14 15 16 17": {messages.Code_CODE_INVALID, "more than 16 actors", 0},
 	} {
-		t.Run(others, func(t *testing.T) {
-			f := newTransactionFixture(t)
-			p := f.call(moveOf("a", others, 1))
-			f.deliverAll()
-			if p.GetCode() != want.code || !strings.Contains(p.GetMessage()+p.GetRejection().GetMessage(), want.text) {
-				t.Errorf("got %v, want %v with %q", p.Reply, want.code, want.text)
-			}
-			f.wantValues(t, map[string]int64{"a": want.value, "b": want.value, "c": want.value})
-		})
+		for sort, newFixture := range map[string]func(*testing.T) *fixture{"logged": newTransactionFixture, "local": newLocalFixture} {
+			t.Run(sort+" "+others, func(t *testing.T) {
+				f := newFixture(t)
+				p := f.call(moveOf("a", others, 1))
+				f.deliverAll()
+				if p.GetCode() != want.code || !strings.Contains(p.GetMessage()+p.GetRejection().GetMessage(), want.text) {
+					t.Errorf("got %v, want %v with %q", p.Reply, want.code, want.text)
+				}
+				f.wantValues(t, map[string]int64{"a": want.value, "b": want.value, "c": want.value})
+			})
+		}
 	}
 }
 

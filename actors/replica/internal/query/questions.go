@@ -55,6 +55,10 @@ func Name(q *messages.Question) string {
 		return "permits"
 	case *messages.Question_Unlock:
 		return "unlock"
+	case *messages.Question_Hurry:
+		return "hurry"
+	case *messages.Question_EnterGate, *messages.Question_LeaveGate:
+		return "gate"
 	}
 	return "unknown question"
 }

@@ -27,9 +27,15 @@ func (e *Env) OverdueExpiry(b *actors.Behavior, timers []*messages.TimerChange, 
 	}
 	timer := timers[i].GetTimer()
 	due := timer.GetDue() + int64(max(b.ExpireAfter()-protocol.ExpiryPeriod(timer), 0))
-	comesFirst := func(c *messages.TimerChange) bool { return !protocol.IsExpiry(c) && c.GetTimer().GetDue() <= due }
-	if due > now || slices.ContainsFunc(timers, comesFirst) {
+	if due > now || PrecedeExpiry(timers, due) {
 		return nil
 	}
 	return slices.Compact([]int64{timer.GetDue(), due})
+}
+
+// PrecedeExpiry reports whether any of an actor's own timers is due by the time of its expiry.
+func PrecedeExpiry(timers []*messages.TimerChange, expiry int64) bool {
+	return slices.ContainsFunc(timers, func(c *messages.TimerChange) bool {
+		return !protocol.IsExpiry(c) && c.GetTimer().GetDue() <= expiry
+	})
 }

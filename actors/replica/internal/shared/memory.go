@@ -58,6 +58,8 @@ type Totals struct {
 	LongPolls, LiveBytes Total
 	// Archive is the log that the replicas keep for the archive.
 	Archive Total
+	// Transactions only grow.
+	Transactions TransactionCounts
 	// Silenced is set once the node must make no more promises.
 	Silenced atomic.Bool
 }

@@ -56,11 +56,16 @@ func EndTrace(req *call.Request, reply *messages.Reply) {
 	if reply.GetReplayed() {
 		req.Span.Set("replayed", true)
 	}
-	if why := reply.GetRejection().GetAbort(); why != messages.Abort_ABORT_UNSPECIFIED {
-		req.Span.Set("abort", strings.ToLower(strings.TrimPrefix(why.String(), "ABORT_")))
-	}
+	TraceAbort(req.Span, reply.GetRejection().GetAbort())
 	actors.EndSpan(req.Span, reply)
 	req.Span = nil
+}
+
+// TraceAbort notes why a turn has ended its transaction, if it has.
+func TraceAbort(span actors.TraceSpan, why messages.Abort) {
+	if why != messages.Abort_ABORT_UNSPECIFIED {
+		span.Set("abort", strings.ToLower(strings.TrimPrefix(why.String(), "ABORT_")))
+	}
 }
 
 // spanRecorder is a tracer that also takes finished spans.

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -119,6 +120,17 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 		tb.wake(t)
 	}
 	return nil
+}
+
+// RecallPrepared takes the request of a turn that an earlier master has prepared. If it has the result of a task, the task
+// waits for its answer. Call it after Recall; it fails in the same way.
+func (tb *Table) RecallPrepared(pt *apply.Partition, req *call.Request) error {
+	id := req.Call.GetCause().GetWork().GetId()
+	err := tb.recallRow(pt, id, false)
+	if t := tb.open.inMemory[taskID{pt.Number, id}]; t != nil {
+		tb.await(t, req)
+	}
+	return err
 }
 
 // recallRow reads the row of a task that an unwritten entry changes or ends, unless the row was read before.

@@ -175,13 +175,18 @@ func (tb *Table) submit(t *task, s *Step, take func(*Step)) {
 		tb.stepCommitted(t, cause, s.Rejection)
 		return
 	}
+	tb.await(t, s.Request)
+	take(s)
+}
+
+// await keeps a task from taking steps until a request has taken effect, or was refused.
+func (tb *Table) await(t *task, req *call.Request) {
 	t.busy = true
-	s.Request.Done = func(reply *messages.Reply) {
+	req.Done = func(reply *messages.Reply) {
 		if !failing.Ends(reply) {
 			tb.Env.Post(&refused{tb, t, reply})
 		}
 	}
-	take(s)
 }
 
 // stepCommitted continues after a step has taken effect.

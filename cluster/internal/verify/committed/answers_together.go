@@ -21,6 +21,7 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 	}
 	var ops []*consistency.Op
 	var holdsAt []func(moment int64) bool
+	var turns []TurnState
 	moments := []int64{call.Call}
 	for i, q := range queries {
 		op := *call
@@ -37,11 +38,12 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 		for _, t := range path[from:to] {
 			moments = append(moments, t.before)
 		}
+		turns = append(turns, path[from:to]...)
 		ops = append(ops, &op)
 		holdsAt = append(holdsAt, a.explainedAt(&op, path))
 	}
 	for _, moment := range slices.Backward(moments) {
-		if !slices.ContainsFunc(holdsAt, func(holds func(int64) bool) bool { return !holds(moment) }) {
+		if !slices.ContainsFunc(holdsAt, func(holds func(int64) bool) bool { return !holds(moment) }) && !splitsLocal(turns, moment) {
 			return true
 		}
 	}

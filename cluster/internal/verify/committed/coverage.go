@@ -26,7 +26,7 @@ func (l *Log) cover(r *Turn) {
 		c.Effects[coverage.Timer(kind, r.Method)]++
 	case r.task != nil && t.GetCause().GetWork() != nil:
 		c.Effects[coverage.Task(kind, r.task.GetName())]++
-	case r.request != nil && r.Origin.Method != "":
+	case r.request != nil && r.Origin.Method != "" && t.GetLocal() == nil: // checkLocal counts the others
 		c.Effects[coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)]++
 	}
 }

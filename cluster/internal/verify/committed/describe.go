@@ -48,7 +48,7 @@ func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects [
 	for _, s := range r.Message.GetSends() {
 		effects = append(effects, l.sendText(s))
 	}
-	for _, s := range r.preparedRow().GetSends() {
+	for _, s := range r.atomicSends() {
 		if r.Actor == (actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}) {
 			effects = append(effects, "atomically "+l.sendText(s))
 		}

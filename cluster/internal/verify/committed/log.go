@@ -80,6 +80,8 @@ type Log struct {
 	versions map[actors.ActorID]uint64
 	asked    map[requestKey]*Turn
 	locks    map[actors.ActorID]*lock
+	// incomplete has the local transactions of which turns are missing.
+	incomplete map[uint64]localTurns
 	// restoredAnswers are the answers to atomic sends in a backup; nil stands for a commit.
 	restoredAnswers map[atomicID]*messages.Rejection
 	// tasksByUID is keyed by the tasks' public IDs. labels indexes each actor's tasks by label.
@@ -234,7 +236,7 @@ func New(cfg Config) *Log {
 		partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{},
 		asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
-		locks: map[actors.ActorID]*lock{}, restoredAnswers: map[atomicID]*messages.Rejection{},
+		locks: map[actors.ActorID]*lock{}, restoredAnswers: map[atomicID]*messages.Rejection{}, incomplete: map[uint64]localTurns{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},

@@ -84,7 +84,7 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 		return false
 	}
 	after := r.whole(before)
-	want := outward(r.handled(), after, r.preparedRow().GetSends())
+	want := outward(r.handled(), after, r.atomicSends())
 	var ran *execution
 	var first result
 	for x := range l.executionsOf(r, after) {

@@ -86,7 +86,9 @@ func (l *Log) transaction(r *Turn) (listed bool) {
 		l.prepared(r, row)
 		return false
 	}
-	if t.GetCause().GetAtomic() != nil {
+	if t.GetLocal() != nil {
+		l.localPart(r)
+	} else if t.GetCause().GetAtomic() != nil {
 		l.answered(r)
 	}
 	if t.GetRejection().GetAbort() == messages.Abort_ABORT_UNSPECIFIED {
@@ -110,10 +112,12 @@ func changesActor(t *messages.Turn) bool {
 	return t.GetState() != nil || len(t.GetBuckets())+len(t.GetTimers())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetCanceledTasks()) > 0
 }
 
-// withoutExpiry returns a turn without the restart of its actor's expiry, which a rejected command has too.
-func withoutExpiry(t *messages.Turn) *messages.Turn {
+// withoutRejectionEffects returns a turn without what a rejected command changes too: the expiry, and the timer that fired.
+func withoutRejectionEffects(t *messages.Turn) *messages.Turn {
 	t = proto.CloneOf(t)
-	t.Timers = slices.DeleteFunc(t.Timers, protocol.IsExpiry)
+	t.Timers = slices.DeleteFunc(t.Timers, func(c *messages.TimerChange) bool {
+		return protocol.IsExpiry(c) || c.GetName() == t.GetCause().GetFired().GetName()
+	})
 	return t
 }
 
@@ -132,11 +136,17 @@ func (l *Log) prepared(r *Turn, row *messages.PreparedTurn) {
 		return
 	}
 	l.checkAfter(r, own.sender.by)
-	sends := row.GetSends()
-	rest := own.sender.row.GetSends()[1:]
-	if len(sends) < len(rest) || !slices.EqualFunc(sends[len(sends)-len(rest):], rest, equalSends) {
+	if !endsWith(row.GetSends(), own.sender.row.GetSends()[1:]) {
 		l.violate(allOrNothing, r, "drops atomic sends of %s", own.sender.by.Place())
 	}
+}
+
+func endsWith(sends, rest []*messages.Send) bool {
+	return len(sends) >= len(rest) && slices.EqualFunc(sends[len(sends)-len(rest):], rest, equalSends)
+}
+
+func senderName(s *messages.Send) actors.ActorID {
+	return actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
 }
 
 func equalSends(a, b *messages.Send) bool { return proto.Equal(a, b) }
@@ -184,7 +194,7 @@ func (l *Log) answered(r *Turn) {
 	sender.answer, r.request = r, send
 	r.payload = send.GetPayload()
 	r.known, r.Origin = true, sender.by
-	if from := l.locks[actors.ActorID{Kind: send.GetFromKind(), Key: send.GetFromKey()}]; from != nil {
+	if from := l.locks[senderName(send)]; from != nil {
 		r.Origin = from.by
 		from.receivers = append(from.receivers, r)
 	}
@@ -239,7 +249,7 @@ func (l *Log) decided(r *Turn) {
 	case aborted:
 	case t.GetMethod() != prepared.GetMethod() || !proto.Equal(t.GetRequest(), prepared.GetRequest()):
 		l.violate(hasPreparedEffects, r, "answers another request than %s", own.by.Place())
-	case why != nil && changesActor(withoutExpiry(t)):
+	case why != nil && changesActor(withoutRejectionEffects(t)):
 		l.violate(allOrNothing, r, "is rejected, and has effects")
 	case why != nil && prepared.GetCause().GetAtomic() == nil:
 		l.World.Reached(ProbeRejected)
@@ -289,11 +299,19 @@ func (r *Turn) preparedRow() *messages.PreparedTurn {
 	return r.lock.row
 }
 
+// atomicSends returns the atomic sends that remained after the turn's handler.
+func (r *Turn) atomicSends() []*messages.Send {
+	if part := r.Message.GetLocal(); part != nil {
+		return part.GetSends()
+	}
+	return r.preparedRow().GetSends()
+}
+
 // ranBeforeBackup reports whether a turn decides a prepared turn of a backup.
 func (r *Turn) ranBeforeBackup() bool { return r.preparedRow() != nil && r.lock.by.restored }
 
 // discarded reports whether a later actor has rejected the turn's transaction.
-func (r *Turn) discarded() bool { return r.preparedRow() != nil && r.Message.GetRejection() != nil }
+func (r *Turn) discarded() bool { return len(r.atomicSends()) > 0 && r.Message.GetRejection() != nil }
 
 // checkPreparedEffects compares the turn of a committed transaction with its prepared turn.
 func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
@@ -307,8 +325,9 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 		(prepared.GetErasure() == nil) != (decided.GetErasure() == nil) {
 		l.violate(hasPreparedEffects, r, "and %s differ in the deletion of the actor", r.lock.by.Place())
 	}
+	ofSend := prepared.GetCause().GetDelivery() != nil || prepared.GetCause().GetAtomic() != nil
 	// The engine adds sends and cancellations to an erasure, and the reply to a send that only a backup knows.
-	if prepared.GetErasure() != nil || (r.request == nil && prepared.GetCause() != nil) {
+	if prepared.GetErasure() != nil || (r.request == nil && ofSend) {
 		return
 	}
 	for _, task := range row.GetCanceledTasks() {
@@ -327,8 +346,11 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 	}
 }
 
-// openLocks describes a locked actor; "" if there is none.
+// openLocks describes an unfinished transaction; "" if there is none.
 func (l *Log) openLocks() string {
+	if r := l.incompleteTurn(); r != nil {
+		return r.Place() + " lacks other turns of its local transaction"
+	}
 	if len(l.locks) == 0 {
 		return ""
 	}

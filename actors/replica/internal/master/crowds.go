@@ -1,0 +1,204 @@
+package master
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// crowds sends the transactions of crowded actors through gates. An actor is crowded from when one of its transactions
+// keeps losing conflicts, until the gate no longer makes them wait. No other actor pays for a gate.
+type crowds struct {
+	env    *shared.Env
+	ledger *ledger
+	runner *runner
+	// visits has those that wait, and those that stopped since the last tick.
+	visits []*visit
+}
+
+// crowd is the state of a crowded actor.
+type crowd struct {
+	// The turns of method pass its gate at the master of partition, up to the tick until.
+	method           *actors.Method
+	partition, until uint64
+	// waiting counts the actor's turns at gates. send is the one that handles a send, or nil.
+	waiting int
+	send    *visit
+}
+
+// visit is the way of a turn through a gate.
+type visit struct {
+	crowds *crowds
+	act    *activation
+	// turns starts with that turn. If it handles a send, the actor's later sends follow, which must not overtake it. It is
+	// nil after the wait.
+	turns         []*turn
+	gate          string
+	partition, id uint64
+	inside        bool
+	conflicts     uint32
+	reply         *messages.Reply
+}
+
+const (
+	// crowdedAfter is a number of conflicts that a transaction of two actors hardly ever loses.
+	crowdedAfter = 3
+	// crowdedFor is how long an actor stays crowded without a conflict or a wait.
+	crowdedFor = time.Second
+	// gateWaitMax is how long a turn without a deadline waits, before it runs without its gate.
+	gateWaitMax = time.Minute
+)
+
+// waits reports whether turns of the actor are at a gate. c may be nil.
+func (c *crowd) waits() bool { return c != nil && c.waiting > 0 }
+
+func (cs *crowds) prolong(c *crowd) {
+	c.until = cs.env.Tick + uint64(crowdedFor/cs.env.Cfg.Limits.Tick)
+}
+
+// lostConflict notes that the first turn of a transaction is about to run again.
+func (cs *crowds) lostConflict(p *preparedTurn) {
+	a, t := p.act, p.turn
+	t.conflicts++
+	if t.visit != nil {
+		t.visit.conflicts++
+	}
+	if t.conflicts < crowdedAfter {
+		return
+	}
+	if a.crowd == nil {
+		a.crowd = &crowd{}
+	}
+	a.crowd.method = t.Method
+	a.crowd.partition = cs.env.Cfg.PartitionOf(a.ID.Kind, t.Name())
+	if !t.logged {
+		a.crowd.partition = cs.env.Group.First() // a round trip takes longer than a local transaction
+	}
+	cs.prolong(a.crowd)
+}
+
+// divert moves the turns that must pass the gate out of the queue of a crowded actor that is about to run.
+func (cs *crowds) divert(a *activation) {
+	c := a.crowd
+	if !c.waits() && cs.env.Tick > c.until {
+		a.crowd = nil
+		return
+	}
+	sendStays := false
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		isSend := t.Delivery != nil
+		if isSend && c.send != nil {
+			c.send.turns = append(c.send.turns, t)
+			return true
+		}
+		needsGate := t.Atomic == nil && t.visit == nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
+		if !needsGate || (isSend && sendStays) {
+			sendStays = sendStays || isSend
+			return false
+		}
+		cs.sendToGate(a, t)
+		return true
+	})
+}
+
+func (cs *crowds) sendToGate(a *activation, t *turn) {
+	c := a.crowd
+	t.visit = &visit{crowds: cs, act: a, turns: []*turn{t}, gate: c.method.String(), partition: c.partition, id: cs.env.Cfg.Rand.Uint64()}
+	cs.visits = append(cs.visits, t.visit)
+	c.waiting++
+	if t.Delivery != nil {
+		c.send = t.visit
+	}
+	if t.began == 0 {
+		t.began, _ = cs.env.Cfg.ClusterTime()
+	}
+	cs.runner.contention.beginWait(t)
+	t.visit.ask()
+}
+
+func (v *visit) ask() {
+	env, t := v.crowds.env, v.turns[0]
+	ask := &messages.EnterGate{Gate: v.gate, Id: v.id, Began: t.began}
+	if left, limited := t.waitLeft(env); limited {
+		ask.WaitMs = uint32(max(left.Milliseconds(), 1))
+	}
+	env.Cfg.Submit(&messages.Call{
+		Question:  &messages.Question{Question: &messages.Question_EnterGate{EnterGate: ask}},
+		Partition: v.partition, TimeoutMs: uint32(gateWaitMax.Milliseconds()), Elsewhere: true,
+	}, func(reply *messages.Reply) {
+		v.reply = reply
+		env.Post(v)
+	})
+}
+
+// Deliver implements Result. It takes the gate's answer.
+func (v *visit) Deliver() {
+	cs, a := v.crowds, v.act
+	code := v.reply.GetCode()
+	v.inside = code == messages.Code_CODE_OK
+	if cs.runner.closed {
+		v.leave()
+		return
+	}
+	if code == messages.Code_CODE_CONFLICT {
+		v.ask()
+		return
+	}
+	turns := v.turns
+	v.turns = nil
+	a.crowd.waiting--
+	if a.crowd.send == v {
+		a.crowd.send = nil
+	}
+	if entered := (&messages.GateEntered{}); proto.Unmarshal(v.reply.GetPayload(), entered) == nil && entered.GetWaited() {
+		cs.prolong(a.crowd)
+	}
+	if _, limited := turns[0].waitLeft(cs.env); limited && code == messages.Code_CODE_OVERLOADED {
+		cs.runner.refuseCrowded(turns[0])
+	} else if turns[0].Delivery != nil {
+		a.requeue(turns) // later sends may have arrived
+	} else {
+		a.queue = append(a.queue, turns...)
+	}
+	cs.runner.startOrIdle(a)
+}
+
+// leave frees the place of a turn that has ended. v may be nil.
+func (v *visit) leave() {
+	if v == nil || !v.inside {
+		return
+	}
+	v.inside = false
+	ask := &messages.LeaveGate{Gate: v.gate, Id: v.id, Conflicts: v.conflicts}
+	v.crowds.env.Cfg.Submit(&messages.Call{
+		Question: &messages.Question{Question: &messages.Question_LeaveGate{LeaveGate: ask}}, Partition: v.partition, Elsewhere: true,
+	}, func(*messages.Reply) {})
+}
+
+func (cs *crowds) ticked() {
+	cs.visits = slices.DeleteFunc(cs.visits, func(v *visit) bool { return v.turns == nil })
+}
+
+// waitingRequests counts the requests at gates.
+func (cs *crowds) waitingRequests() (n int) {
+	for _, v := range cs.visits {
+		for _, t := range v.turns {
+			n += 1 + len(t.again)
+		}
+	}
+	return n
+}
+
+// drop redirects the requests at gates.
+func (cs *crowds) drop() {
+	for _, v := range cs.visits {
+		for _, t := range v.turns {
+			cs.ledger.abandon(t, cs.ledger.notMaster())
+		}
+	}
+}

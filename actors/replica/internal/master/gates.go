@@ -1,0 +1,183 @@
+package master
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// gates limit how many transactions of crowded actors run at a time; crowds.go has the side that asks.
+//
+// Transactions that share many actors form cycles all the time. Each loser starts again at once, and locks actors that
+// the winner has yet to reach. Random pauses would end that, but leave the actors idle, and favor new callers. So such
+// transactions wait at a gate, without locks, and enter it oldest first. Like TCP's window, its width grows while they
+// finish without conflicts, and shrinks with each conflict.
+//
+// Gates affect only speed. They are in memory, and a transaction that can't reach its gate runs without it.
+type gates struct {
+	env    *shared.Env
+	ledger *ledger
+	all    []*gate
+}
+
+// gate is for the transactions that one method starts.
+type gate struct {
+	name string
+	// width is in steps, of which each transaction takes gateSteps.
+	width int
+	// waiting is sorted by age. It is empty unless the gate is full.
+	inside, waiting []*visitor
+	// stay is the mean time inside. interval is the mean time between two entries while others wait.
+	stay, interval meanTime
+	// enteredAt is the steady time of the newest entry.
+	enteredAt int64
+}
+
+// visitor is a transaction at a gate.
+type visitor struct {
+	ask *messages.EnterGate
+	// requests has the question and its repetitions.
+	requests []*call.Request
+	// since is the steady time at which it began to wait, or entered.
+	since int64
+}
+
+const (
+	// A transaction without a conflict adds one step, and a conflict takes conflictSteps. So about one in three has a conflict.
+	gateSteps, conflictSteps = 16, 2
+	// A transaction counts as gone after stayFactor times the mean stay, and at least stayMin. It is stalled, or its node is.
+	stayFactor, stayMin = 4, 500 * time.Millisecond
+	// gateKept is how long an unused gate keeps its width.
+	gateKept = 5 * time.Second
+)
+
+func (gs *gates) get(name string) *gate {
+	for _, g := range gs.all {
+		if g.name == name {
+			return g
+		}
+	}
+	g := &gate{name: name, width: gateSteps}
+	gs.all = append(gs.all, g)
+	return g
+}
+
+func (g *gate) full() bool { return len(g.inside) >= g.width/gateSteps }
+
+func findVisitor(list []*visitor, id uint64) int {
+	return slices.IndexFunc(list, func(v *visitor) bool { return v.ask.GetId() == id })
+}
+
+// enter takes a messages.EnterGate.
+func (gs *gates) enter(req *call.Request) {
+	ask := req.Call.GetQuestion().GetEnterGate()
+	g := gs.get(ask.GetGate())
+	if i := findVisitor(g.waiting, ask.GetId()); i >= 0 {
+		g.waiting[i].requests = append(g.waiting[i].requests, req)
+		return
+	}
+	v := &visitor{ask: ask, requests: []*call.Request{req}, since: gs.env.Cfg.Steady()}
+	place := sort.Search(len(g.waiting), func(i int) bool { return g.waiting[i].ask.GetBegan() > ask.GetBegan() })
+	switch {
+	case findVisitor(g.inside, ask.GetId()) >= 0:
+		gs.answer(query.Encode(&messages.GateEntered{}, 0), req)
+	case !g.full():
+		gs.letIn(g, v, false)
+	case v.lateAfter(time.Duration(place) * g.interval.mean):
+		gs.answer(&messages.Reply{Code: messages.Code_CODE_OVERLOADED}, req)
+	default:
+		gs.env.Reached("a transaction waited at a gate")
+		g.waiting = slices.Insert(g.waiting, place, v)
+	}
+}
+
+func (v *visitor) lateAfter(wait time.Duration) bool {
+	return v.ask.GetWaitMs() > 0 && wait.Milliseconds() > int64(v.ask.GetWaitMs())
+}
+
+func (gs *gates) letIn(g *gate, v *visitor, waited bool) {
+	now := gs.env.Cfg.Steady()
+	if waited {
+		g.interval.add(time.Duration(now - g.enteredAt))
+	}
+	g.enteredAt, v.since = now, now
+	g.inside = append(g.inside, v)
+	gs.answer(query.Encode(&messages.GateEntered{Waited: waited}, 0), v.requests...)
+}
+
+// leave takes a messages.LeaveGate.
+func (gs *gates) leave(req *call.Request) {
+	ask := req.Call.GetQuestion().GetLeaveGate()
+	g := gs.get(ask.GetGate())
+	if i := findVisitor(g.inside, ask.GetId()); i >= 0 {
+		gs.remove(g, i)
+	}
+	if n := int(ask.GetConflicts()); n > 0 {
+		g.width = max(g.width-n*conflictSteps, gateSteps)
+	} else if len(g.waiting) > 0 {
+		g.width++
+	}
+	for len(g.waiting) > 0 && !g.full() {
+		gs.letIn(g, g.waiting[0], true)
+		g.waiting = slices.Delete(g.waiting, 0, 1)
+	}
+	gs.answer(&messages.Reply{Code: messages.Code_CODE_OK}, req)
+}
+
+func (gs *gates) remove(g *gate, i int) {
+	g.stay.add(time.Duration(gs.env.Cfg.Steady() - g.inside[i].since))
+	g.inside = slices.Delete(g.inside, i, i+1)
+}
+
+// ticked refuses the visitors whose turn would come too late, and forgets those that never left.
+func (gs *gates) ticked() {
+	gs.all = slices.DeleteFunc(gs.all, func(g *gate) bool {
+		now := gs.env.Cfg.Steady()
+		var ahead time.Duration
+		g.waiting = slices.DeleteFunc(g.waiting, func(v *visitor) bool {
+			// An estimate has let it wait, so it may use some of the caller's reserve.
+			late := v.lateAfter((time.Duration(now-v.since) + ahead) / 6 * 5)
+			if late {
+				gs.answer(&messages.Reply{Code: messages.Code_CODE_OVERLOADED}, v.requests...)
+			} else {
+				ahead += g.interval.mean
+			}
+			return late
+		})
+		for len(g.inside) > 0 && time.Duration(now-g.inside[0].since) > max(stayFactor*g.stay.mean, stayMin) {
+			gs.remove(g, 0)
+			g.width += gateSteps
+			gs.dismiss(g, &messages.Reply{Code: messages.Code_CODE_CONFLICT}) // those of a dead node won't ask again
+		}
+		return len(g.inside) == 0 && time.Duration(now-g.enteredAt) > gateKept
+	})
+}
+
+// dismiss answers all waiting visitors.
+func (gs *gates) dismiss(g *gate, reply *messages.Reply) {
+	for _, v := range g.waiting {
+		gs.answer(reply, v.requests...)
+	}
+	g.waiting = nil
+}
+
+// drop sends the waiting visitors to the next master.
+func (gs *gates) drop() {
+	for _, g := range gs.all {
+		gs.dismiss(g, gs.ledger.notMaster())
+	}
+	gs.all = nil
+}
+
+// answer answers questions. The ledger does not count them while they wait, or they would delay a transfer.
+func (gs *gates) answer(reply *messages.Reply, requests ...*call.Request) {
+	for _, req := range requests {
+		gs.ledger.started(req)
+		gs.ledger.answer(req, cloneReply(reply))
+	}
+}
