@@ -37,6 +37,8 @@ type ClusterStatus struct {
 	Tasks apitypes.TaskStates `json:"tasks"`
 	// Locked are the actors that wait for transactions, the oldest first; nil: there are none.
 	Locked *apitypes.LockedActors `json:"locked,omitempty"`
+	// Contended are the actors whose locks have recently caused the most waiting, in that order.
+	Contended []apitypes.ContendedActor `json:"contended,omitempty"`
 	// Troubled are the actors whose handlers panicked or timed out recently.
 	Troubled   []apitypes.FailingActor `json:"troubled,omitempty"`
 	Members    []apitypes.MemberStatus `json:"members"`
@@ -151,6 +153,7 @@ func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterSt
 		c.Joining = v.Joining
 	}
 	c.Locked = mergeLocked(views)
+	c.Contended = apitypes.MostContended(views)
 	c.countLocked()
 	c.Alerts = c.alerts(views, newest.LostPartitions)
 	c.setVerdict(first)

@@ -90,7 +90,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	p := &Snapshot{
 		Time: now.UTC().Truncate(time.Millisecond), Cluster: clusterOf(own, merged, c.cfg.Chaos), Health: c.health,
 		Members: c.membersOf(merged, reports), Load: c.traffic.load(now),
-		Methods: c.traffic.methods(merged, now), Failing: failingOf(views),
+		Methods: c.traffic.methods(merged, now), Failing: failingOf(views), Contended: apitypes.MostContended(views),
 	}
 	p.Partitions, p.Rates = partitionsOf(merged)
 	if node, at := c.cfg.LastLoss(); now.Sub(at) > electedFirst {

@@ -25,6 +25,9 @@ func (s *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 	if !reflect.DeepEqual(s.Failing, next.Failing) {
 		d.Failing = next.Failing
 	}
+	if !slices.Equal(s.Contended, next.Contended) {
+		d.Contended = next.Contended
+	}
 	if !slices.Equal(s.Rates, next.Rates) {
 		d.Rates = next.Rates
 	}

@@ -24,11 +24,12 @@ type Snapshot struct {
 	// LoadHistory is only in a snapshot. It covers up to an hour, with one value per second for the last two minutes.
 	LoadHistory []Load `json:"load_history,omitzero"`
 	// Rates are the calls per second of the partitions, by their IDs.
-	Rates    []float64 `json:"rates,omitzero"`
-	Methods  []Method  `json:"methods,omitzero"`
-	Failing  []Failing `json:"failing,omitzero"`
-	Failover *Failover `json:"failover,omitzero"`
-	History  *History  `json:"history,omitzero"`
+	Rates     []float64                 `json:"rates,omitzero"`
+	Methods   []Method                  `json:"methods,omitzero"`
+	Failing   []Failing                 `json:"failing,omitzero"`
+	Contended []apitypes.ContendedActor `json:"contended,omitzero"`
+	Failover  *Failover                 `json:"failover,omitzero"`
+	History   *History                  `json:"history,omitzero"`
 }
 
 // Cluster holds the data that rarely changes.

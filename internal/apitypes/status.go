@@ -79,6 +79,10 @@ type Status struct {
 	Tasks TaskStates `json:"tasks"`
 	// Locked are the actors of this node's masters that wait for transactions; nil: there are none.
 	Locked *LockedActors `json:"locked,omitempty"`
+	// Contended are the actors of this node's masters whose locks have recently caused the most waiting.
+	Contended []ContendedActor `json:"contended,omitempty"`
+	// Transactions is nil if the node has no running replica, or runs an older release.
+	Transactions *TransactionCounts `json:"transactions,omitempty"`
 	// Joining are the nodes that wait to be registered or for their first replicas.
 	Joining []JoiningNode `json:"joining,omitempty"`
 	// Former are the nodes that were removed from the cluster.

@@ -14,15 +14,17 @@ const here = dirname(fileURLToPath(import.meta.url));
 const dist = join(here, "..", "dist");
 // The limit for the script and the stylesheet together, compressed.
 const budget = 80 * 1024;
+// A lower memLevel makes shorter blocks, whose codes fit the bundle better.
+const compression = { level: 9, memLevel: 7 };
 
 /**
- * linesOnly leaves out uPlot's other types of charts, its join of tables and its time zones. uPlot assigns them to its export, so esbuild would
+ * linesOnly leaves out uPlot's other types of charts, and its helper functions. uPlot assigns them to its export, so esbuild would
  * keep them. It also drops the styles of uPlot's title and legend, which no chart shows.
  */
 const linesOnly = {
   name: "lines only",
   setup({ onLoad }) {
-    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(join|tzDate) += \w+);$/gm, "") }));
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t?(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(?!pxRatio)\w+ += \w+);$/gm, "") }));
     onLoad({ filter: /uPlot\.min\.css$/ }, ({ path }) => ({ loader: "css", contents: readFileSync(path, "utf8").replace(/\.u-(title|legend|inline|series)[^}]*}/g, "") }));
   },
 };
@@ -86,7 +88,7 @@ async function main() {
   const files = await bundle();
   let size = 0;
   for (const [name, content] of files) {
-    if (/\.(js|css)$/.test(name)) size += gzipSync(content, { level: 9 }).length;
+    if (/\.(js|css)$/.test(name)) size += gzipSync(content, compression).length;
   }
   const summary = `${(size / 1024).toFixed(1)} KB of compressed JavaScript and CSS`;
   if (size > budget) throw new Error(`${summary}: more than ${budget / 1024} KB`);
@@ -99,7 +101,7 @@ async function main() {
   }
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(join(dist, "assets"), { recursive: true });
-  for (const [name, content] of files) writeFileSync(join(dist, `${name}.gz`), gzipSync(content, { level: 9 }));
+  for (const [name, content] of files) writeFileSync(join(dist, `${name}.gz`), gzipSync(content, compression));
   console.log(summary);
 }
 

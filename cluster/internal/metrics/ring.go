@@ -55,6 +55,7 @@ var (
 // Describe implements prometheus.Collector.
 func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 	describeBacklog(ch)
+	describeTransactions(ch)
 	for _, d := range []*prometheus.Desc{
 		epochDesc, levelDesc, movesDesc, memberStatesDesc, replicasDesc,
 		lackingDesc, toleranceDesc, missingDesc, restartsDesc, decisionsDesc,
@@ -136,6 +137,7 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	}
 	ch <- gaugeOf(lostDesc, float64(len(s.LostPartitions)))
 	ch <- gaugeOf(leftoverDesc, float64(len(s.LeftoverKinds)))
+	collectTransactions(ch, s.Transactions)
 	collectBacklog(ch, cmp.Or(s.Health, &apitypes.HealthStatus{}))
 	ch <- gaugeOf(missingDesc, float64(s.MissingReplicas))
 	roles := map[string]int{apitypes.RoleMaster: 0, apitypes.RoleSlave: 0, apitypes.RoleLearner: 0, apitypes.RoleStopped: 0}

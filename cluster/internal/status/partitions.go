@@ -112,3 +112,28 @@ func lockedActors(s *node.Status) *apitypes.LockedActors {
 	}
 	return all
 }
+
+func contendedActors(s *node.Status) (list []apitypes.ContendedActor) {
+	for _, report := range s.Replicas {
+		for _, c := range report.GetContended() {
+			list = append(list, apitypes.ContendedActor{
+				Actor: apitypes.ActorText(c.GetActor()), Waits: c.GetWaits(), WaitedMillis: uint64(c.GetWaited() / 1e6),
+				Conflicts: c.GetConflicts(),
+			})
+		}
+	}
+	return list
+}
+
+// transactionCounts returns the node's counts, which each running replica reports, or nil.
+func transactionCounts(s *node.Status) *apitypes.TransactionCounts {
+	for _, report := range s.Replicas {
+		if c := report.GetTransactions(); c != nil {
+			return &apitypes.TransactionCounts{
+				Committed: c.GetCommitted(), Local: c.GetLocal(), Rejected: c.GetRejected(), Failed: c.GetFailed(),
+				Overloaded: c.GetOverloaded(), Waits: c.GetWaits(), WaitedMillis: uint64(c.GetWaited() / 1e6), Conflicts: c.GetConflicts(),
+			}
+		}
+	}
+	return nil
+}

@@ -182,6 +182,8 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	}
 	status.Partitions = r.partitions(s, table)
 	status.Locked = lockedActors(s)
+	status.Contended = contendedActors(s)
+	status.Transactions = transactionCounts(s)
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	backup, backupAlerts := r.cfg.Backups()

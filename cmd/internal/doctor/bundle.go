@@ -160,6 +160,7 @@ Names and addresses of nodes are included. Read the files before you publish the
 func (b *bundle) collectCluster(ctx context.Context, state *nodeapi.Snapshot) {
 	scrubActors(state.Status.Troubled)
 	scrubLocked(state.Status.Locked)
+	scrubContended(state.Status.Contended)
 	b.addJSON("cluster/status.json", state.Status)
 	for name, path := range map[string]string{
 		"ring": "/v1/ring", "events": "/v1/events", "rebalance": "/v1/rebalance", "upgrade": apitypes.UpgradePath,
@@ -179,6 +180,7 @@ func (b *bundle) collectCluster(ctx context.Context, state *nodeapi.Snapshot) {
 			scrubActors(view.Partitions[i].Troubled)
 		}
 		scrubLocked(view.Locked)
+		scrubContended(view.Contended)
 		b.addJSON(folder+"status.json", view)
 		asked.Go(func() {
 			for name, path := range map[string]string{"metrics.txt": "/metrics", "kinds.json": "/v1/kinds"} {

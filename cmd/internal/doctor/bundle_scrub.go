@@ -147,6 +147,12 @@ func scrubLocked(locked *apitypes.LockedActors) {
 	}
 }
 
+func scrubContended(list []apitypes.ContendedActor) {
+	for i := range list {
+		list[i].Actor = withoutKey(list[i].Actor)
+	}
+}
+
 func withoutKey(actor string) string {
 	kind, _, _ := strings.Cut(actor, "/")
 	return kind + "/" + removed

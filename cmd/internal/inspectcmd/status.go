@@ -134,6 +134,9 @@ func (o *overview) text(p *term.Page) {
 	if o.Upgrade != "" {
 		p.Wrapped("  ", "  ", o.Upgrade)
 	}
+	for _, c := range o.Contended[:min(len(o.Contended), contendedShown)] {
+		p.Data("  " + term.ContendedActor(c))
+	}
 	o.handlersText(p)
 	o.tasksText(p)
 	for _, t := range o.Troubled {
@@ -141,8 +144,8 @@ func (o *overview) text(p *term.Page) {
 	}
 }
 
-// lockedShown limits the locked actors in the text. The JSON has all that the masters name.
-const lockedShown = 10
+// These limit the actors in the text. The JSON has more.
+const lockedShown, contendedShown = 10, 3
 
 // backupText prints the age of the last good backup and the recovery point, if the cluster has a schedule.
 func (o *overview) backupText(p *term.Page) {

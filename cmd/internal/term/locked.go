@@ -22,3 +22,9 @@ func (p *Page) LockedActors(locked *apitypes.LockedActors, limit int) {
 		p.Linef("  and %d more", more)
 	}
 }
+
+// ContendedActor describes what an actor's locks have cost recently.
+func ContendedActor(c apitypes.ContendedActor) string {
+	return fmt.Sprintf("contended: %s, %s of %.1f ms on average, %s", Printable(c.Actor), Quantity(int(c.Waits), "wait"),
+		float64(c.WaitedMillis)/float64(max(c.Waits, 1)), Quantity(int(c.Conflicts), "conflict"))
+}

@@ -120,6 +120,13 @@ export interface Method {
   handler_ms?: number;
 }
 
+export interface ContendedActor {
+  actor: string;
+  waits: number;
+  waited_ms: number;
+  conflicts: number;
+}
+
 export interface FailingActor {
   actor: string;
   node: string;
@@ -242,6 +249,7 @@ export interface Snapshot extends About {
   rates: number[];
   methods: Method[];
   failing: FailingActor[];
+  contended?: ContendedActor[];
   failover: Failover | null;
   history?: { revision: number; events: HistoryEvent[] };
   lab?: Lab;

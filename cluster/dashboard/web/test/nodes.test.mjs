@@ -76,6 +76,18 @@ test("a transaction is one row, with links to its actors", { skip }, async () =>
   await page.close();
 });
 
+test("contended actors are listed, and counted in the metrics", { skip }, async () => {
+  const { page, errors } = await open(browser, nodes.url(0));
+  nodes.command("bench", "--workload", "transfer", "--keys", "8", "--duration", "1s", "--warmup", "0s", "--addr", nodes.address(0));
+  await page.getByRole("link", { name: /^account\/bench-/ }).first().waitFor();
+  const metrics = await Promise.all([0, 1, 2].map(async (i) => (await fetch(`${nodes.url(i)}/metrics`)).text()));
+  assert.match(metrics.join(""), /^ringmaster_transactions_total\{outcome="committed"\} [1-9]/m);
+  assert.match(metrics.join(""), /^ringmaster_lock_waits_total [1-9]/m);
+  assert.deepEqual(await violations(page), []);
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
 test("an actor's page shows its schedule", { skip }, async () => {
   const schedule = { cron: "0 9 * * MON-FRI", zone: "Europe/Berlin", missed: "all", missed_max: 3, times: 10 };
   nodes.command("call", "schedule/report", "Start", JSON.stringify(schedule), "--addr", nodes.address(0));

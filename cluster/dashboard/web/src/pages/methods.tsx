@@ -3,7 +3,7 @@ import { millis, number, plural } from "../format";
 import { now } from "../cluster";
 import { ActorLink, Ago, Mark, Text } from "../parts";
 import { Table } from "../table";
-import type { FailingActor, Method } from "../types";
+import type { ContendedActor, FailingActor, Method } from "../types";
 
 const MethodName = ({ of: m }: { of: Method }) => {
   const errors = Object.entries(m.errors ?? {}).map(([code, n]) => `${code.replaceAll("_", " ")} ${number(n)}`);
@@ -45,6 +45,21 @@ export const Methods = ({ list }: { list: Method[] }) => (
       },
     ]}
   />
+);
+
+export const ContendedActors = ({ list }: { list: ContendedActor[] }) => (
+  <ul class="failing">
+    {list.map((c) => (
+      <li key={c.actor}>
+        <p>
+          <ActorLink id={c.actor} />
+          <span class="count">
+            {plural(c.waits, "wait")} of {millis(c.waited_ms / c.waits)} on average, {plural(c.conflicts, "conflict")}
+          </span>
+        </p>
+      </li>
+    ))}
+  </ul>
 );
 
 export const FailingActors = ({ list }: { list: FailingActor[] }) => (

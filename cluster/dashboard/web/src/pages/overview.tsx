@@ -1,5 +1,5 @@
 import { Chart, retryable, succeeded } from "../chart";
-import { failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
+import { contended, failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { masterships } from "../groups";
 import { Ago, Choice, Empty, Fact, Fix, Panel, Status, type Level } from "../parts";
@@ -8,7 +8,7 @@ import { parameters, path, setParameters } from "../router";
 import type { Load } from "../types";
 import { AlertLink, Alerts, useParkedRuns } from "./alerts";
 import { EventList } from "./history";
-import { FailingActors, Methods } from "./methods";
+import { ContendedActors, FailingActors, Methods } from "./methods";
 import { NodeState } from "./nodes";
 
 export const verdictLevel = (verdict?: string): Level =>
@@ -173,6 +173,11 @@ export function Overview() {
               <Methods list={methods.value.slice(0, 8)} />
             </Panel>
           </>
+        )}
+        {contended.value.length > 0 && (
+          <Panel title="Contended actors" class="full">
+            <ContendedActors list={contended.value.slice(0, 5)} />
+          </Panel>
         )}
         {failing.value.length > 0 && (
           <Panel title="Actors that panic" class="full" aside={plural(failing.value.length, "actor")}>
