@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 // benchConfig holds the flags of bench.
@@ -31,8 +32,8 @@ type benchConfig struct {
 	// steps and http are for the workflow workload.
 	steps int
 	http  bool
-	// receivers is for the transfer workload.
-	receivers int
+	// accounts is for the transfer workload.
+	accounts load.Accounts
 }
 
 // Upper limits of bench flags.
@@ -65,6 +66,7 @@ does not verify the data.`,
   ringmaster bench --addr 10.0.0.5:7420,10.0.0.6:7420 --workload register \
     --clients 1024 --duration 30s -o json
   ringmaster bench --workload transfer --clients 256 --receivers 1
+  ringmaster bench --workload transfer --keys 100 --tags 1 --skew 0.99
   ringmaster bench --workload workflow --steps 3 --clients 256
   ringmaster bench --actor counter --method Add --data '{"delta":2}'`,
 		Args: cli.NoArguments,
@@ -74,10 +76,12 @@ does not verify the data.`,
 	b.out.AddFlags(c)
 	f := c.Flags()
 	f.StringVar(&b.workload, "workload", "register", "counter (add 1), register (write a value), transfer or workflow")
-	f.IntVar(&b.receivers, "receivers", 0, "number of accounts that get all transfers; 0: any account")
+	f.IntVar(&b.accounts.Receivers, "receivers", 0, "number of accounts that get all transfers; 0: any account")
+	f.IntVar(&b.accounts.Tags, "tags", 0, "number of tags that the accounts share; each transfer stays within one")
+	f.Float64Var(&b.accounts.Skew, "skew", 0, "Zipf exponent for the choice of accounts, such as 0.99; 0: uniform")
 	f.IntVar(&b.steps, "steps", 3, "number of steps of each run, with --workload workflow")
 	f.BoolVar(&b.http, "http", false, "use HTTP instead of the Go client, with --workload workflow")
-	cli.DisableVariables(f, "steps", "http", "receivers")
+	cli.DisableVariables(f, "steps", "http", "receivers", "tags", "skew")
 	f.StringVar(&b.kind, "actor", "", "actor kind to measure, instead of --workload")
 	f.StringVar(&b.method, "method", "", "command or query to call with --actor")
 	f.StringVar(&b.data, "data", "{}", "request for --method: JSON, @FILE, or '-' for standard input")
@@ -115,7 +119,9 @@ func (b *benchConfig) check() error {
 	switch {
 	case b.http && !b.runs(bench.Workflow):
 		return exit.Errorf(exit.Usage, "--http needs --workload workflow")
-	case b.receivers != 0 && !b.runs(bench.Transfer):
+	case (b.accounts.Tags != 0 || b.accounts.Skew != 0) && !b.runs(bench.Transfer):
+		return exit.Errorf(exit.Usage, "--tags and --skew need --workload transfer")
+	case b.accounts.Receivers != 0 && !b.runs(bench.Transfer):
 		return exit.Errorf(exit.Usage, "--receivers needs --workload transfer")
 	case b.receipts != "" && b.runs(bench.Workflow):
 		return exit.Errorf(exit.Usage, "--receipts needs a workload of commands; use --workload counter or register")
@@ -216,7 +222,7 @@ type benchRun interface {
 
 func newBenchRun(env *cli.Env, b *benchConfig) (benchRun, error) {
 	if b.runs(bench.Transfer) {
-		return bench.NewTransfers(b.load, b.receivers, env.Behavior(bench.TransferKind))
+		return bench.NewTransfers(b.load, b.accounts, env.Behavior(bench.TransferKind))
 	}
 	workload, err := benchWorkload(env, b)
 	if err != nil {

@@ -19,13 +19,3 @@ func Value(size int) string {
 	from := mathrand.IntN(len(text()) - size)
 	return text()[from : from+size]
 }
-
-// TransferBetween returns two different random accounts. Unless receivers is 0, that many accounts get all transfers,
-// and send none.
-func TransferBetween(accounts, receivers int) (from, to int) {
-	if receivers > 0 {
-		return receivers + mathrand.IntN(accounts-receivers), mathrand.IntN(receivers)
-	}
-	from = mathrand.IntN(accounts)
-	return from, (from + 1 + mathrand.IntN(accounts-1)) % accounts
-}

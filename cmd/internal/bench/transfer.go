@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
-	"strconv"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -26,15 +26,16 @@ const (
 	deposit = 1_000_000_000
 	// concurrentCalls limits the calls that open and read accounts.
 	concurrentCalls = 256
+	// At skewMax, nearly all transfers are between two accounts.
+	skewMax = 10
 )
 
 // Transfers is a measurement of transactions, each of which moves money between two random accounts.
 type Transfers struct {
-	cfg      Config
-	client   *client.Client
-	receipts *Receipts
-	// receivers limits the accounts that get money; the other accounts send it. 0: all accounts do both.
-	receivers          int
+	cfg                Config
+	client             *client.Client
+	receipts           *Receipts
+	choice             load.Accounts
 	open, pay, balance *actors.Method
 	accounts           []account
 }
@@ -49,8 +50,10 @@ type account struct {
 }
 
 // NewTransfers prepares a measurement. b is this program's behavior of TransferKind, or nil.
-func NewTransfers(cfg Config, receivers int, b *actors.Behavior) (*Transfers, error) {
-	t := &Transfers{cfg: cfg, receivers: receivers}
+func NewTransfers(cfg Config, choice load.Accounts, b *actors.Behavior) (*Transfers, error) {
+	choice.Count = cfg.Keys
+	receivers := choice.Receivers
+	t := &Transfers{cfg: cfg, choice: choice}
 	if b != nil {
 		t.open, _ = b.Method("Open")
 		t.pay, _ = b.Method("Pay")
@@ -63,12 +66,18 @@ func NewTransfers(cfg Config, receivers int, b *actors.Behavior) (*Transfers, er
 		return nil, exit.Errorf(exit.Usage, "--keys %d: a transfer needs two accounts", cfg.Keys)
 	case receivers < 0 || receivers >= cfg.Keys:
 		return nil, exit.Errorf(exit.Usage, "--receivers %d must be between 0 and %d, so that others can pay", receivers, cfg.Keys-1)
+	case choice.Tags < 0 || choice.Tags > cfg.Keys/2:
+		return nil, exit.Errorf(exit.Usage, "--tags %d must be between 0 and %d, so that each has two accounts", choice.Tags, cfg.Keys/2)
+	case choice.Tags > 1 && receivers > 0:
+		return nil, exit.Errorf(exit.Usage, "--receivers needs at most one tag, because transfers stay within their tags")
+	case math.IsNaN(choice.Skew) || choice.Skew < 0 || choice.Skew > skewMax:
+		return nil, exit.Errorf(exit.Usage, "--skew %v must be between 0 and %d", choice.Skew, skewMax)
 	}
 	prefix := newPrefix()
 	t.accounts = make([]account, cfg.Keys)
 	for i := range t.accounts {
 		a := &t.accounts[i]
-		a.key = prefix + strconv.Itoa(i)
+		a.key = prefix + choice.Key(i)
 		request, err := t.pay.DecodeJSON(fmt.Appendf(nil, `{"to":%q,"amount":1}`, a.key))
 		if err != nil {
 			return nil, exit.Errorf(exit.Usage, "--workload %s: %w", Transfer, err)
@@ -105,7 +114,7 @@ func (t *Transfers) Measure(ctx context.Context, c *client.Client, receipts *Rec
 
 // send starts one transfer.
 func (t *Transfers) send(done func(error)) {
-	from, to := load.TransferBetween(len(t.accounts), t.receivers)
+	from, to := t.choice.Transfer()
 	payer, payee := &t.accounts[from], &t.accounts[to]
 	call := &messages.Call{
 		Kind: TransferKind, Key: payer.key, Method: t.pay.Name, Payload: payee.payTo, TimeoutMs: uint32(t.cfg.Timeout.Milliseconds()),

@@ -53,10 +53,10 @@ func startBusy(r *run, call func(ctx context.Context, key string, steps number) 
 
 var work = actors.NewCommand[number, number]("busy", "Work")
 
-// busyNode runs this program as a node with the slow handler, and the workflow of worker.go. Each call of the handler
+// busyNode runs this program as a node with the slow handler, and the kinds of worker.go and contention.go. Each call of the handler
 // changes the state, and is synced to disk.
 func busyNode() {
-	cmd.Main(remoteSteps(), actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
+	cmd.Main(remoteSteps(), cell(), actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
 		tx.State.Value++
 		return wrapperspb.UInt64(compute(steps.GetValue())), nil
 	})))

@@ -60,7 +60,12 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 	}
 
 	ctx, fail := context.WithCancelCause(ctx)
-	active := &run{job: j, keys: o.keys, addresses: c.addresses, load: load.New(ctx, fail), ctx: ctx, fail: fail}
+	failed := func(err error) {
+		if !errors.Is(err, errRefused) {
+			fail(err)
+		}
+	}
+	active := &run{job: j, keys: o.keys, addresses: c.addresses, load: load.New(ctx, failed), ctx: ctx, fail: fail}
 	defer active.close()
 	if j.client.payload == transfers {
 		active.keys = j.size

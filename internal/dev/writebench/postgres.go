@@ -111,7 +111,7 @@ func transferSQL(r *run) error {
 		return balance, err
 	})
 	r.startBlocking(func(ctx context.Context, _ int) error {
-		from, to := load.TransferBetween(r.keys, 0)
+		from, to := load.Accounts{Count: r.keys}.Transfer()
 		_, err := pool.Exec(ctx, `UPDATE accounts SET balance = balance + CASE id WHEN $1 THEN -1 ELSE 1 END
 			WHERE id IN (SELECT id FROM accounts WHERE id IN ($1, $2) ORDER BY id FOR UPDATE)`, from, to)
 		return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 // A payload is what each call does. It gives the size in a row its meaning.
@@ -26,6 +27,7 @@ var (
 	additions = &payload{0, 0, "bytes, because a counter has no value", func(int) string { return "a counter" }}
 	workflows = &payload{1, workflow.StepsMax, "steps", func(n int) string { return "workflow of " + grouped(n) + " steps" }}
 	transfers = &payload{2, 1_000_000, "accounts", func(n int) string { return "transfer among " + grouped(n) }}
+	cells     = &payload{wide, 1_000_000, "actors", func(n int) string { return grouped(n) + " actors" }}
 	computing = &payload{0, 100_000, "microseconds", func(n int) string { return "handler of " + grouped(n) + " µs" }}
 )
 
@@ -54,7 +56,7 @@ var (
 var unarchived = &client{"unarchived", "without an archive", scheduledRingmaster, writes, writeGo, nil}
 
 // transfer is also what the client "one-receiver" is compared with.
-var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(0), etcdTransfer}
+var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(load.Accounts{}), etcdTransfer}
 
 var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
 
@@ -73,7 +75,13 @@ var clients = byName(
 	&client{"routed-batch", "HTTP batches in JSON, sent to the masters", ringmaster, writes, writeBatches(true), etcdPut},
 	&client{"read", "Go, a goroutine per caller", ringmaster, reads, readGo, etcdGet},
 	transfer,
-	&client{"one-receiver", "Go, all to one account", ringmaster, transfers, transferGo(1), transfer},
+	&client{"one-receiver", "Go, all to one account", ringmaster, transfers, transferGo(load.Accounts{Receivers: 1}), transfer},
+	&client{"tagged", "Go, one tag", ringmaster, transfers, transferGo(load.Accounts{Tags: 1}), transfer},
+	&client{"skewed", "Go, Zipf 0.99", ringmaster, transfers, transferGo(load.Accounts{Skew: 0.99}), transfer},
+	&client{"wide", "Go, a transaction of eight", busyRingmaster, cells, onCells(0, changeEight), nil},
+	&client{"wide-tagged", "Go, a transaction of eight with one tag", busyRingmaster, cells, onCells(1, changeEight), nil},
+	&client{"together", "Go, a write and a read of eight", busyRingmaster, cells, onCells(0, readEight), nil},
+	&client{"hot-send", "Go, a send to one actor", busyRingmaster, cells, onCells(0, sendToHotCell), nil},
 	&client{"postgres", "PostgreSQL", postgres, transfers, transferSQL, nil},
 	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
 	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},

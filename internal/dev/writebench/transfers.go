@@ -39,29 +39,30 @@ func (r *run) checkTotal(balance func(ctx context.Context, account int) (int64, 
 	}
 }
 
-// transferGo uses the Go client as "ringmaster bench" does. Unless receivers is 0, that many accounts get all transfers.
-func transferGo(receivers int) func(*run) error {
+// transferGo uses the Go client as "ringmaster bench" does.
+func transferGo(accounts load.Accounts) func(*run) error {
 	return func(r *run) error {
+		accounts.Count = r.keys
 		conn, err := dialGo(r)
 		if err != nil {
 			return err
 		}
 		err = r.fill(func(ctx context.Context, account int) error {
-			_, err := bank.Open.Call(ctx, conn, strconv.Itoa(account), &bankpb.OpenRequest{Deposit: deposit})
+			_, err := bank.Open.Call(ctx, conn, accounts.Key(account), &bankpb.OpenRequest{Deposit: deposit})
 			return err
 		})
 		if err != nil {
 			return err
 		}
 		r.checkTotal(func(ctx context.Context, account int) (int64, error) {
-			funds, err := bank.Balance.Call(ctx, conn, strconv.Itoa(account), &bankpb.BalanceRequest{})
+			funds, err := bank.Balance.Call(ctx, conn, accounts.Key(account), &bankpb.BalanceRequest{})
 			return funds.GetBalance(), err
 		})
 		for range r.callers {
 			r.load.Chain(func(done func(error)) {
-				from, to := load.TransferBetween(r.keys, receivers)
-				request, _ := proto.Marshal(&bankpb.TransferRequest{To: strconv.Itoa(to), Amount: 1}) // it is valid
-				call := &messages.Call{Kind: "account", Key: strconv.Itoa(from), Method: "Pay", Payload: request}
+				from, to := accounts.Transfer()
+				request, _ := proto.Marshal(&bankpb.TransferRequest{To: accounts.Key(to), Amount: 1}) // it is valid
+				call := &messages.Call{Kind: "account", Key: accounts.Key(from), Method: "Pay", Payload: request}
 				conn.Go(call, func(reply *messages.Reply) { done(actors.FromReply(reply)) })
 			})
 		}
@@ -90,7 +91,7 @@ func transferEtcd(r *run) error {
 		return strconv.ParseInt(string(reply.Kvs[0].Value), 10, 64)
 	})
 	r.startBlocking(func(ctx context.Context, caller int) error {
-		from, to := load.TransferBetween(r.keys, 0)
+		from, to := load.Accounts{Count: r.keys}.Transfer()
 		return moveInEtcd(ctx, conns[caller%len(conns)], [2]string{strconv.Itoa(from), strconv.Itoa(to)})
 	})
 	return nil
