@@ -34,7 +34,8 @@ func (l *life) undo() {
 
 	var selected []*operation
 	l.ledger.each(func(o *operation) {
-		if o.feature == transactionFeature && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
+		pays := o.feature == transactionFeature || o.feature == localFeature
+		if pays && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
 			selected = append(selected, o)
 			for _, e := range o.effects {
 				e.least = 0

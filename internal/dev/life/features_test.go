@@ -33,6 +33,7 @@ const (
 // Actions and laws select the operations of these features.
 const (
 	transactionFeature = "transaction"
+	localFeature       = "local transaction"
 	timerFeature       = "timer"
 	personalFeature    = "personal data"
 	forgetFeature      = "erasure by a handler"
@@ -44,6 +45,9 @@ var features = []feature{
 	{"large reply", seldom, echo},
 	{"failing command", regularly, fail},
 	{transactionFeature, often, pay},
+	{localFeature, regularly, payWithinTag},
+	{"transaction of a timer", regularly, settleLater(app.SettleByTimer)},
+	{"transaction of a task", regularly, settleLater(app.SettleByTask)},
 	{"rejected transaction", regularly, payAndRefuse},
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
@@ -110,6 +114,43 @@ func pay(u *use) error {
 	accounts := u.accounts(2 + u.random.IntN(2))
 	u.expectPayment("", accounts)
 	return u.commit(app.Pay, u.job(accounts[1:]...))
+}
+
+// payWithinTag takes one commit, once the cluster is upgraded.
+func payWithinTag(u *use) error {
+	var accounts []string
+	tag := u.random.IntN(busyAccounts)
+	for _, n := range u.random.Perm(busyAccounts)[:2+u.random.IntN(2)] {
+		accounts = append(accounts, fmt.Sprintf("%s{%d}%d", cohort(u.workload.step), tag, n))
+	}
+	u.expectPayment("", accounts)
+	return u.commit(app.Pay, u.job(accounts[1:]...))
+}
+
+// payAllBusy conflicts with every other such transaction.
+func payAllBusy(u *use) error {
+	var accounts []string
+	for _, n := range u.random.Perm(busyAccounts) {
+		accounts = append(accounts, cohort(u.workload.step)+strconv.Itoa(n))
+	}
+	u.expectPayment("", accounts)
+	return u.commit(app.Settle, u.job(accounts[1:]...))
+}
+
+// settleLater returns a feature whose command leaves its transaction to a timer or a task. Before the upgrade, it only makes a deposit.
+func settleLater(command app.Command) func(*use) error {
+	return func(u *use) error {
+		if !u.workload.life.finalized.Load() {
+			return deposit(u)
+		}
+		accounts := u.accounts(2)
+		u.expect(accounts[0], "/set", 0)
+		u.expectPayment("", accounts)
+		if err := u.commit(command, u.job(accounts[1])); err != nil {
+			return err
+		}
+		return u.awaitEntry(u.effects[1])
+	}
 }
 
 func payAndRefuse(u *use) error {

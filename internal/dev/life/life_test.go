@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,6 +42,8 @@ type life struct {
 	// current and released are the builds of the application.
 	current, released string
 	archive           archive
+	// finalized is set once the cluster has the newest feature level.
+	finalized atomic.Bool
 
 	ledger *ledger
 	// work is nil while no workload runs.
@@ -77,6 +80,7 @@ func TestLife(t *testing.T) {
 	l.build()
 	end := time.Now().Add(*duration)
 	if *only != "" {
+		l.finalized.Store(true)
 		l.found(l.current)
 		for name := range strings.SplitSeq(*only, ",") {
 			l.take(actionNamed(t, strings.TrimSpace(name)))

@@ -247,6 +247,7 @@ func (l *life) overload() {
 	}{
 		{feature{name: "command", run: deposit}, 4000},
 		{feature{name: "transaction", run: pay}, 1000},
+		{feature{name: "transaction", run: payAllBusy}, callers},
 		{feature{name: "large reply", run: echo}, 1000},
 		{feature{name: "failing command", run: fail}, 120_000},
 	}

@@ -62,6 +62,7 @@ func (l *life) finalize() {
 		}
 		return nil
 	})
+	l.finalized.Store(true)
 }
 
 // deployNext adds or drops an index, and starts new runs with the other version.

@@ -31,6 +31,9 @@ var (
 	Pay = command("Pay")
 	// Settle is Pay for workflows, so that a repair can select either.
 	Settle = command("Settle")
+	// SettleByTimer and SettleByTask book "set". A timer or a task's result then runs Settle.
+	SettleByTimer = command("SettleByTimer")
+	SettleByTask  = command("SettleByTask")
 	// Apply books "debit", in a transaction with the profile that the job names. A profile rejects it.
 	Apply = command("Apply")
 	// Transfer books "debit", and sends "credit0". Then it books "receipt", or "refund" after a rejection.
@@ -60,6 +63,7 @@ var (
 	forbidden = internal("Forbidden")
 
 	collect = actors.NewTask[*pb.Job, *pb.Job](Accounts, "Collect")
+	approve = actors.NewTask[*pb.Job, *pb.Job](Accounts, "Approve")
 	doomed  = actors.NewTask[*pb.Job, *pb.Job](Accounts, "Doomed")
 
 	entries = actors.NewBucket[*pb.Entry]("entries")
@@ -75,6 +79,8 @@ func (r Release) account() *actors.Behavior {
 		actors.On(Deposit, booking("deposit", 1)),
 		actors.On(Pay, pay),
 		actors.On(Settle, pay),
+		actors.On(SettleByTimer, settleByTimer),
+		actors.On(SettleByTask, settleByTask),
 		actors.On(Apply, apply),
 		actors.On(Transfer, transfer),
 		actors.On(Post, post),
@@ -94,6 +100,7 @@ func (r Release) account() *actors.Behavior {
 		actors.Read(State, func(v actors.View[*pb.Account], _ *pb.Job) (*pb.Account, error) { return v.State, nil }),
 		actors.DoWith(collect, persistent, runCollect),
 		actors.DoWith(doomed, persistent, runDoomed),
+		actors.DoWith(approve, persistent, func(_ context.Context, m *pb.Job) (*pb.Job, error) { return m, nil }),
 		actors.Limit(collect, actors.TaskLimit{Rate: 200, Concurrency: 20}),
 		actors.Index("branch"),
 	}
@@ -141,6 +148,18 @@ func pay(tx *accountTx, m *pb.Job) (*pb.Job, error) {
 	for n, to := range m.Accounts {
 		credit.Send(tx, to, creditOf(m, n), actors.Atomic())
 	}
+	return m, nil
+}
+
+func settleByTimer(tx *accountTx, m *pb.Job) (*pb.Job, error) {
+	book(tx, m.Id+"/set", 0)
+	Settle.Schedule(tx, m, actors.In(300*time.Millisecond))
+	return m, nil
+}
+
+func settleByTask(tx *accountTx, m *pb.Job) (*pb.Job, error) {
+	book(tx, m.Id+"/set", 0)
+	approve.Go(tx, m, Settle)
 	return m, nil
 }
 
