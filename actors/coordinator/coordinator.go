@@ -200,7 +200,8 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 
 // canSend reports whether a request may be sent to the target.
 func (c *coordinator) canSend(r *call.Request) bool {
-	return c.now != 0 && c.route.open() && c.tick >= c.pausedUntil && !c.full(c.route.nextHop(), r)
+	paused := c.tick < c.pausedUntil && (r.Trail.Attempt > 0 || !unlocks(r))
+	return c.now != 0 && c.route.open() && !paused && !c.full(c.route.nextHop(), r)
 }
 
 // full reports whether too many requests are in flight for r to go to a node.
