@@ -45,6 +45,8 @@ type visitor struct {
 	requests []*call.Request
 	// since is the steady time at which it began to wait, or entered.
 	since int64
+	// accepted is set once its turn was expected in time.
+	accepted bool
 }
 
 const (
@@ -52,6 +54,9 @@ const (
 	gateSteps, conflictSteps = 16, 2
 	// A transaction counts as gone after stayFactor times the mean stay, and at least stayMin. It is stalled, or its node is.
 	stayFactor, stayMin = 4, 500 * time.Millisecond
+	// refusalPause is how long a visitor waits before a refusal, or an eighth of its time if that is less. Callers that retry at
+	// once would otherwise take the processor from the transactions, which would cause more refusals.
+	refusalPause = 500 * time.Millisecond
 	// gateKept is how long an unused gate keeps its width.
 	gateKept = 5 * time.Second
 )
@@ -88,16 +93,10 @@ func (gs *gates) enter(req *call.Request) {
 		gs.answer(query.Encode(&messages.GateEntered{}, 0), req)
 	case !g.full():
 		gs.letIn(g, v, false)
-	case v.lateAfter(time.Duration(place) * g.interval.mean):
-		gs.answer(&messages.Reply{Code: messages.Code_CODE_OVERLOADED}, req)
 	default:
 		gs.env.Reached("a transaction waited at a gate")
 		g.waiting = slices.Insert(g.waiting, place, v)
 	}
-}
-
-func (v *visitor) lateAfter(wait time.Duration) bool {
-	return v.ask.GetWaitMs() > 0 && wait.Milliseconds() > int64(v.ask.GetWaitMs())
 }
 
 func (gs *gates) letIn(g *gate, v *visitor, waited bool) {
@@ -138,23 +137,33 @@ func (gs *gates) remove(g *gate, i int) {
 func (gs *gates) ticked() {
 	gs.all = slices.DeleteFunc(gs.all, func(g *gate) bool {
 		now := gs.env.Cfg.Steady()
-		var ahead time.Duration
-		g.waiting = slices.DeleteFunc(g.waiting, func(v *visitor) bool {
-			// An estimate has let it wait, so it may use some of the caller's reserve.
-			late := v.lateAfter((time.Duration(now-v.since) + ahead) / 6 * 5)
-			if late {
-				gs.answer(&messages.Reply{Code: messages.Code_CODE_OVERLOADED}, v.requests...)
-			} else {
-				ahead += g.interval.mean
-			}
-			return late
-		})
+		gs.refuseLate(g, now)
 		for len(g.inside) > 0 && time.Duration(now-g.inside[0].since) > max(stayFactor*g.stay.mean, stayMin) {
 			gs.remove(g, 0)
 			g.width += gateSteps
 			gs.dismiss(g, &messages.Reply{Code: messages.Code_CODE_CONFLICT}) // those of a dead node won't ask again
 		}
 		return len(g.inside) == 0 && time.Duration(now-g.enteredAt) > gateKept
+	})
+}
+
+func (gs *gates) refuseLate(g *gate, now int64) {
+	var ahead time.Duration
+	g.waiting = slices.DeleteFunc(g.waiting, func(v *visitor) bool {
+		waited := time.Duration(now - v.since)
+		limit := time.Duration(v.ask.GetWaitMs()) * time.Millisecond
+		if v.accepted {
+			limit += limit / 5 // of the caller's reserve, because the estimate varies
+		}
+		switch {
+		case limit == 0 || waited+ahead <= limit:
+			v.accepted = true
+			ahead += g.interval.mean
+		case waited >= min(limit/8, refusalPause):
+			gs.answer(&messages.Reply{Code: messages.Code_CODE_OVERLOADED}, v.requests...)
+			return true
+		}
+		return false
 	})
 }
 
