@@ -28,6 +28,7 @@ func (c *coordinator) onTick(m *call.Tick) {
 	if c.backlog.len() > 0 {
 		c.backlog.expire(c.expireQueued)
 		c.sendQueued()
+		c.followProbe()
 	}
 	if c.waitsAt != "" {
 		c.offerRoom(c.waitsAt) // a coordinator that has stopped passes no room on
@@ -51,6 +52,22 @@ func (c *coordinator) checkProbe() {
 		c.overdueProbe = c.probe
 		c.requeue(func(r *call.Request) bool { return r == probe })
 	}
+}
+
+// followProbe sends the requests that unlock actors after a probe to the believed master. A new master refuses requests until
+// it has loaded, and the probe may then wait there for a locked actor.
+func (c *coordinator) followProbe() {
+	node := c.route.believed
+	if c.probe == 0 || c.inFlight.remote[c.probe].Trail.Node != node {
+		return
+	}
+	c.backlog.expire(func(r *call.Request) bool {
+		follows := unlocks(r)
+		if follows {
+			c.send(r, node)
+		}
+		return follows
+	})
 }
 
 // setTimes sets the times of requests that arrived before the first tick.
