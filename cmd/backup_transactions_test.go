@@ -182,7 +182,7 @@ func TestBackupsHaveWholeTransactions(t *testing.T) {
 	}
 }
 
-// A backup writes the prepared turn to the rows, which short transactions never reach.
+// A backup writes the prepared turn to the rows, which short transactions never reach. The two keys are in different groups.
 func TestErasureRemovesAPreparedTurn(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -195,18 +195,18 @@ func TestErasureRemovesAPreparedTurn(t *testing.T) {
 	defer release()
 	safe := actors.Define("safe", actors.TurnLimit(time.Minute),
 		actors.On(keep, func(tx *actors.Tx[*wrapperspb.StringValue], m *wrapperspb.StringValue) (*emptypb.Empty, error) {
-			if tx.Actor().Key == "last" {
+			if tx.Actor().Key == "other" {
 				arrive()
 				<-proceed
 				return nil, nil
 			}
 			tx.State = m
-			keep.Send(tx, "last", m, actors.Atomic())
+			keep.Send(tx, "other", m, actors.Atomic())
 			return nil, nil
 		}))
 	dir := t.TempDir()
 	backup := filepath.Join(t.TempDir(), "backup")
-	s := openShop(t, 1, cluster.Config{Dir: dir, Partitions: 4, Behaviors: []*actors.Behavior{safe}})
+	s := openShop(t, 1, cluster.Config{Dir: dir, Partitions: 4, SeparateLogs: true, Behaviors: []*actors.Behavior{safe}})
 	go keep.Call(t.Context(), s.local.Nodes()[0].Client(), "first", wrapperspb.String(marker))
 	<-arrived
 	s.expect("backup create "+backup, 0)
