@@ -138,6 +138,22 @@ func TestSuspendedOwner(t *testing.T) {
 	c.settled(300)
 }
 
+// A suspended owner wakes to the reports of the others. Its own node has had no time to report.
+func TestSuspendedOwnerWaitsForReports(t *testing.T) {
+	c := newCluster(t, 5, ring.NewTable("cluster", nodes("a", "b", "c"), 16, 3), quick)
+	c.seconds(5)
+	c.now += int64(25 * time.Second)
+	c.nodes["a"].down = true
+	c.seconds(2)
+	if n := c.count(MemberStateChanged); n > 0 {
+		t.Fatalf("the states of members changed %d times, want 0", n)
+	}
+	c.seconds(2)
+	if n := c.count(MemberStateChanged); n != 1 {
+		t.Errorf("the member stayed silent, and the states changed %d times, want 1", n)
+	}
+}
+
 // While a member with replicas is away, the others share its masterships, long before it is dead.
 func TestMastershipsAreBalancedWithoutAbsentMember(t *testing.T) {
 	c := newCluster(t, 4, ring.NewTable("cluster", nodes("a", "b", "c", "z"), 63, 3), nil)

@@ -19,6 +19,8 @@ type detector struct {
 	// activeSince is when the node became the owner. justActive is set until the next tick.
 	activeSince int64
 	justActive  bool
+	// tickAt is the time of the last tick. resumedAt is when this node's last suspension ended; 0: there was none.
+	tickAt, resumedAt int64
 }
 
 func newDetector(e *env) detector {
@@ -79,7 +81,10 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 func (d *detector) onTick() {
 	if d.justActive {
 		d.activeSince, d.justActive = d.now, false
+	} else if d.now-d.tickAt > int64(d.cfg.Limits.ReportAge) {
+		d.resumedAt = d.now
 	}
+	d.tickAt = d.now
 	for _, c := range d.justReported {
 		c.reportedAt = max(d.now, 1)
 	}
@@ -102,12 +107,17 @@ func (d *detector) reporting(id string) bool {
 	return c != nil && c.reportedAt != 0 && d.now-c.reportedAt <= int64(d.cfg.Limits.ReportAge)
 }
 
-// silentFor is how long a member has not reported, at most since this node became owner.
+// silentFor is how long a member has not reported, at most since this node became owner. After a suspension of
+// this node, members get ReportAge to report again before their earlier silence counts.
 func (d *detector) silentFor(id string) time.Duration {
+	from := d.activeSince
 	if c := d.contacts[id]; c != nil && c.reportedAt != 0 {
-		return time.Duration(d.now - c.reportedAt)
+		from = c.reportedAt
 	}
-	return time.Duration(d.now - d.activeSince)
+	if d.now-d.resumedAt <= int64(d.cfg.Limits.ReportAge) {
+		from = max(from, d.resumedAt)
+	}
+	return time.Duration(d.now - from)
 }
 
 // awayAfter is how long masterships and splits wait for a silent member before they continue
