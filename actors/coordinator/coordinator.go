@@ -172,7 +172,7 @@ func (c *coordinator) onRequest(r *call.Request) {
 
 // sendToMaster sends a request to the master, or queues it until there is one.
 func (c *coordinator) sendToMaster(r *call.Request) {
-	if (c.backlog.len() == 0 || unlocks(r)) && c.canSend(r) && c.fits(r) {
+	if (c.backlog.len() == 0 || skipsQueue(r)) && c.canSend(r) && c.fits(r) {
 		c.send(r, c.route.nextHop())
 		return
 	}
@@ -186,7 +186,7 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 	switch {
 	case longPolls(r) > 0:
 		return c.refuseLongPoll(r)
-	case unlocks(r) && c.canSend(r):
+	case skipsQueue(r) && c.canSend(r):
 		return nil
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
@@ -200,13 +200,13 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 
 // canSend reports whether a request may be sent to the target.
 func (c *coordinator) canSend(r *call.Request) bool {
-	paused := c.tick < c.pausedUntil && (r.Trail.Attempt > 0 || !unlocks(r))
+	paused := c.tick < c.pausedUntil && (r.Trail.Attempt > 0 || !skipsQueue(r))
 	return c.now != 0 && c.route.open() && !paused && !c.full(c.route.nextHop(), r)
 }
 
 // full reports whether too many requests are in flight for r to go to a node.
 func (c *coordinator) full(node string, r *call.Request) bool {
-	if unlocks(r) {
+	if skipsQueue(r) {
 		return false
 	}
 	limit := protocol.PendingLimit(r.Call, c.cfg.Limits.MaxInFlight)
@@ -216,9 +216,9 @@ func (c *coordinator) full(node string, r *call.Request) bool {
 	return len(c.inFlight.remote)-c.inFlight.remoteLongPolls >= limit
 }
 
-// unlocks reports whether a locked actor or an admitted command waits for a request. The requests in flight may wait for
+// skipsQueue reports whether a locked actor or an admitted command waits for a request. The requests in flight may wait for
 // those, so such a request never waits for them. Their number is bounded, because the command has passed the limits.
-func unlocks(r *call.Request) bool {
+func skipsQueue(r *call.Request) bool {
 	switch r.Call.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_Unlock, *messages.Question_Hurry, *messages.Question_EnterGate, *messages.Question_LeaveGate:
 		return true

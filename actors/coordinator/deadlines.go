@@ -62,7 +62,7 @@ func (c *coordinator) followProbe() {
 		return
 	}
 	c.backlog.expire(func(r *call.Request) bool {
-		follows := unlocks(r)
+		follows := skipsQueue(r)
 		if follows {
 			c.send(r, node)
 		}

@@ -23,8 +23,9 @@
 //  1. The coordinator rejects it if it exceeds a limit. Otherwise it gets a deadline and, if it
 //     needs one, a number.
 //  2. If a master is known, the request goes to this node's replica or to the master's node. If
-//     not, it joins a queue that keeps the order of arrival, and the first request of the queue
-//     probes the nodes that have a replica.
+//     not, it joins a queue that keeps the order of arrival, and one request of the queue
+//     probes the nodes that have a replica: the first, or the next if that gets no answer.
+//     Steps of transactions skip the queue where they can, because its requests may wait for them.
 //     A large request also waits in that queue while too many are in flight at the master's node; see [Windows].
 //  3. A refusal, a broken link, a new master or an overdue reply leads to another attempt.
 //  4. A final reply, the deadline or too long a wait for a master ends the request.

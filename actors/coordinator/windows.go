@@ -60,7 +60,7 @@ func largeBytes(r *call.Request) int {
 // fits reports whether a request may go to the master now. If not, the coordinator gets room later.
 func (c *coordinator) fits(r *call.Request) bool {
 	node := c.route.nextHop()
-	if largeBytes(r) == 0 || node == c.cfg.Self || unlocks(r) {
+	if largeBytes(r) == 0 || node == c.cfg.Self || skipsQueue(r) {
 		return true
 	}
 	c.cfg.Windows.mu.Lock()
