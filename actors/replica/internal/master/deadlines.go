@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -33,22 +34,27 @@ func (m *meanTime) add(d time.Duration) {
 	m.mean += (d - m.mean) / time.Duration(m.samples+1)
 }
 
-// waitLeft returns how much longer a client's request may wait, so that it still ends in time. It returns false for a
-// request without a deadline, and for work that the cluster would only repeat.
+// deadlineOf returns the deadline of a request that arrives now, in steady time. It returns 0 for a request without a
+// deadline, and for work that the cluster would only repeat.
+func deadlineOf(env *shared.Env, req *call.Request) int64 {
+	timeout := time.Duration(req.Call.GetTimeoutMs()) * time.Millisecond
+	switch {
+	case req.Call.GetCause() != nil:
+		return 0
+	case req.Deadline == 0 && timeout > 0: // it has passed no coordinator of this node
+		return env.Cfg.Steady() + int64(timeout)
+	}
+	return req.Deadline
+}
+
+// waitLeft returns how much longer a request may wait, so that it still ends in time. It returns false without a deadline.
 func (t *turn) waitLeft(env *shared.Env) (time.Duration, bool) {
-	if t.deadline == 0 {
-		t.deadline = t.req.Deadline
-	}
-	now := env.Cfg.Steady()
-	if ms := t.req.Call.GetTimeoutMs(); t.deadline == 0 && ms > 0 { // another node has forwarded it
-		t.deadline = now + int64(ms)*int64(time.Millisecond)
-	}
-	return time.Duration(t.deadline-now) / 4 * 3, t.deadline != 0 && t.req.Call.GetCause() == nil
+	return time.Duration(t.deadline-env.Cfg.Steady()) / 4 * 3, t.deadline != 0
 }
 
 // refuseLate refuses a command that would reach its deadline behind the actor's transactions.
 func (rn *runner) refuseLate(a *activation, t *turn) bool {
-	if a.prepares == nil || t.Method != a.prepares {
+	if !a.likelyPrepares(t) {
 		return false
 	}
 	left, limited := t.waitLeft(rn.env)
@@ -69,7 +75,7 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 // refuseOverdue refuses the queued transactions of a locked actor that have waited longer than refuseLate expected.
 func (rn *runner) refuseOverdue(a *activation) {
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if a.prepares == nil || t.Method != a.prepares {
+		if !a.likelyPrepares(t) {
 			return false
 		}
 		left, limited := t.waitLeft(rn.env)

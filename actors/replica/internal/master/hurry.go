@@ -54,7 +54,7 @@ const waitsFollowed = 64
 
 // sendInCycle returns the waiting send of a held turn's transaction, unless the waits are known to lead to a free actor.
 func (ts *transactions) sendInCycle(p *preparedTurn) *turn {
-	own := p.next
+	start, own := p, p.next
 	for range waitsFollowed {
 		if p.decision != nil {
 			return nil
@@ -72,6 +72,9 @@ func (ts *transactions) sendInCycle(p *preparedTurn) *turn {
 		p = a.prepared
 		if p == nil {
 			break // a reader has the actor
+		}
+		if p == start {
+			break
 		}
 	}
 	return own

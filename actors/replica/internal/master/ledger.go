@@ -53,7 +53,7 @@ type turn struct {
 	canonical uint64
 	// waitsSince is the steady time at which the turn began to wait for a lock, or 0.
 	waitsSince int64
-	// deadline is set by the first call of waitLeft.
+	// deadline is the result of deadlineOf.
 	deadline int64
 	transactionPart
 }
@@ -111,7 +111,8 @@ func (l *ledger) counterOf(req *call.Request) *int {
 
 func (l *ledger) newTurn(req *call.Request) *turn {
 	return &turn{
-		req: req, pt: l.partOf(req).Partition, transactionPart: transactionPart{patient: req.Call.GetCause().GetAtomic().GetPatient()},
+		req: req, pt: l.partOf(req).Partition, deadline: deadlineOf(l.env, req),
+		transactionPart: transactionPart{patient: req.Call.GetCause().GetAtomic().GetPatient()},
 		Request: turns.Request{
 			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: req.Call.GetCause().GetAtomic(),
 			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
@@ -156,11 +157,10 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 
 // abandon answers a turn whose effects are dropped.
 func (l *ledger) abandon(t *turn, reply *messages.Reply) {
-	t.leaveSession()
-	t.visit.leave()
 	if t.logged && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
 		reply.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 	}
+	t.drop(reply)
 	if t.read != nil {
 		t.read.answered = true
 	}
@@ -168,7 +168,6 @@ func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 		l.answer(again, cloneReply(reply))
 	}
 	t.again = nil
-	t.traceAbort(reply)
 	l.answer(t.req, reply)
 }
 
@@ -178,6 +177,13 @@ func cloneReply(r *messages.Reply) *messages.Reply {
 		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), NeedsProgram: r.GetNeedsProgram(), Replayed: true,
 		Hold: r.GetHold(),
 	}
+}
+
+// drop releases the session and the gate of a turn that ends without effects.
+func (t *turn) drop(reply *messages.Reply) {
+	t.leaveSession()
+	t.visit.leave()
+	t.traceAbort(reply)
 }
 
 // leaveSession records that a turn no longer runs in its session.

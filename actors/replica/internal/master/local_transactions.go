@@ -33,7 +33,7 @@ func (ts *transactions) hold(p *preparedTurn, size int) bool {
 	if t.sender == nil && (t.Atomic != nil || t.needsLog || !ts.env.Writes(feature.LocalTransactions)) {
 		return false
 	}
-	p.heldBytes = size + len(p.row.GetSends()[0].GetPayload())
+	p.heldBytes = size + len(p.row.GetSends()[0].GetPayload()) // the receiver's turn repeats the payload
 	if t.sender != nil {
 		p.heldBytes += t.sender.heldBytes
 	}

@@ -55,8 +55,11 @@ func (t *turn) readLock() *messages.ReadLock { return t.req.Call.GetCause().GetL
 
 // mayLock reports whether a turn is likely to lock its actor. It is certain for a reader.
 func (a *activation) mayLock(t *turn) bool {
-	return (t.Method == a.prepares && a.prepares != nil) || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
+	return a.likelyPrepares(t) || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
 }
+
+// likelyPrepares reports whether a turn has the method of the actor's last prepared turn.
+func (a *activation) likelyPrepares(t *turn) bool { return a.prepares != nil && t.Method == a.prepares }
 
 // checkQueue applies mayWait to the queue of a locked actor. It is necessary whenever the locks change, and at each tick.
 func (rn *runner) checkQueue(a *activation) {

@@ -395,9 +395,7 @@ func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
 		rn.reads.answerError(t, reply)
 		return
 	}
-	t.leaveSession()
-	t.visit.leave()
-	t.traceAbort(reply)
+	t.drop(reply)
 	b := rn.pipeline.newest[t.pt.Offset]
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
 		g := gatedReply{req, cloneReply(reply)}
