@@ -235,9 +235,10 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 	$(BUF) lint
 	$(BUF) format --diff --exit-code
 
+# The linter's cache depends on the go.mod where it starts. So it starts here, in a workspace, and reuses the analyses of 'make lint'.
 lintmodules: ## run golangci-lint, which includes vet, on the nested MODULES
-	@for module in $(MODULES); do \
-	  echo "$$module" && (cd "$$module" && GO=$(GO) '$(CURDIR)/.ci/golangci-lint' run --modules-download-mode mod ./...) || exit 1; \
+	@mkdir -p '$(TMP)' && export GOWORK='$(TMP)/lint.work' && for module in $(MODULES); do \
+	  echo "$$module" && rm -f "$$GOWORK" && $(GO) work init . "$$module" && $(GOLANGCI_LINT) run "./$$module/..." || exit 1; \
 	done
 
 ringvet: ## check behaviors and workflows for violations of their rules
