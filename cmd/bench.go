@@ -184,6 +184,15 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 
 func benchText(p *term.Page, r *bench.Report) {
 	p.Linef("%s   %s   %s   %.1f s", r.Workload, term.Quantity(r.Clients, "client"), term.Quantity(r.Keys, "key"), r.DurationS)
+	if r.Receivers > 0 {
+		p.Linef("  receivers   %d", r.Receivers)
+	}
+	if r.Tags > 0 {
+		p.Linef("  tags        %d", r.Tags)
+	}
+	if r.Skew > 0 {
+		p.Linef("  skew        %v", r.Skew)
+	}
 	p.Linef("  throughput  %s ops/s", term.Thousands(int64(r.OpsPerS)))
 	p.Linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
 	if r.Workload != bench.Transfer {

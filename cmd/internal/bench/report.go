@@ -11,6 +11,10 @@ type Report struct {
 	// over HTTP. Each run then counts as one key and one command.
 	Steps int  `json:"steps,omitempty"`
 	HTTP  bool `json:"http,omitempty"`
+	// Receivers, Tags and Skew say how transfers chose their accounts.
+	Receivers int     `json:"receivers,omitempty"`
+	Tags      int     `json:"tags,omitempty"`
+	Skew      float64 `json:"skew,omitempty"`
 
 	OpsPerS float64 `json:"ops_per_s"`
 	P50Ms   float64 `json:"p50_ms"`

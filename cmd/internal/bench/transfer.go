@@ -109,6 +109,7 @@ func (t *Transfers) Measure(ctx context.Context, c *client.Client, receipts *Rec
 		}
 	})
 	report.Workload, report.Keys = Transfer, len(t.accounts)
+	report.Receivers, report.Tags, report.Skew = t.choice.Receivers, t.choice.Tags, t.choice.Skew
 	return report, nil
 }
 
