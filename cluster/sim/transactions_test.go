@@ -118,13 +118,17 @@ func mixReleases(w *World) {
 
 // stageArchivedDeals takes backups during bursts, and checks them and the cuts of the archive. keep gets the backups.
 func stageArchivedDeals(seed uint64, keep func(Backup)) (Config, func(w *World)) {
+	return stageArchivedMarket(seed, startDeals, keep)
+}
+
+func stageArchivedMarket(seed uint64, startClients func(*World), keep func(Backup)) (Config, func(w *World)) {
 	cfg := marketConfig(seed)
 	// The backups need a time that separates the entries before them from those after them.
 	cfg.Duration, cfg.Faults.Every = 8*time.Second, map[string]time.Duration{"clock": 0, "strobe": 0}
 	return cfg, func(w *World) {
 		a := startArchive(w)
 		a.stagger, a.inspect, a.keep = 10*time.Millisecond, checkTotal, keep
-		startDeals(w)
+		startClients(w)
 		for c := w.Client(); w.Now() < w.cfg.Duration || w.nodes.Archive == nil; a.takeBackup(c) {
 			w.Sleep(untilBurst(w, a.random, 1))
 		}
@@ -226,6 +230,59 @@ func stageRestoredLocks(seed uint64) (Config, func(w *World)) {
 	var saved mostLocked
 	Run(withoutFaults(stageArchivedDeals(seed, saved.keep)))
 	return stageRestoredDeals(seed, saved.Backup)
+}
+
+// The timer or the task of a restored prepared turn ran in the cluster of the backup.
+func TestRestoredTransactionsOfTimersAndTasks(t *testing.T) {
+	testkit.Slow(t)
+	restored := map[string]bool{}
+	for _, seed := range seeds(t, 24) {
+		var backups []Backup
+		keep := func(b Backup) {
+			if causes := preparedCauses(b); len(causes) > 0 {
+				maps.Copy(restored, causes)
+				backups = append(backups, b)
+			}
+		}
+		if r := Run(withoutFaults(stageArchivedMarket(seed, startDeferredDeals, keep))); !r.OK() {
+			t.Fatal(r)
+		}
+		for _, b := range backups {
+			if r := Run(stageRestoredDeals(seed, b)); !r.OK() {
+				t.Errorf("after the restore of a backup of seed %d: %s", seed, r)
+			}
+		}
+	}
+	if !restored["timer"] || !restored["task"] {
+		t.Errorf("backups had prepared turns only of %v", restored)
+	}
+}
+
+// startDeferredDeals starts clients that leave all transactions to timers and tasks.
+func startDeferredDeals(w *World) {
+	for _, effect := range []string{"timed", "filed", "filed"} {
+		w.Go(inBursts(dealPeriod, func(c *Client) {
+			m := randomDeal(c.rng, 1, []string{effect})
+			m.Effect = effect
+			m.Later = dealFrom(c.rng, m.GetKey())
+			_, _ = dealers[m.GetKind()].deal.Call(c.Context(), c, m.GetKey(), m)
+		}))
+	}
+}
+
+// preparedCauses returns a set with "timer" and "task", if a backup has prepared turns with those causes.
+func preparedCauses(b Backup) map[string]bool {
+	set := map[string]bool{}
+	_ = eachRow(b, func(row *rows.Parsed) { // checkTotal reports errors
+		prepared, _ := row.Value.(*messages.PreparedTurn)
+		switch cause := prepared.GetTurn().GetCause(); {
+		case cause.GetFired() != nil:
+			set["timer"] = true
+		case cause.GetWork() != nil:
+			set["task"] = true
+		}
+	})
+	return set
 }
 
 // repartitioned returns a backup as it is restored into another number of partitions.

@@ -212,7 +212,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
 		r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()])
-		if !r.known && d.GetError() == nil {
+		if !r.known && d.GetError() == nil && !r.ranBeforeBackup() {
 			l.World.Violate("a task ends with the outcome of its last attempt",
 				"%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
 		}
