@@ -85,6 +85,30 @@ func TestRefusedProposalsAreRepeatedOncePerTick(t *testing.T) {
 	o.expect("a", "done@1", 1)
 }
 
+func TestRefusedSplitIsRepeatedOncePerTick(t *testing.T) {
+	g := newGroupOf(t, 2, 3, 3, Limits{})
+	o := newOrders(t, g, ring.Level3, actors.TaskPolicy{})
+	o.do(orderCall("a", "Charge"))
+	o.attempt(1).finish("done")
+	o.expect("a", "done@1", 1)
+	refused := 0
+	o.fails = func(point string) bool {
+		if point != "replica.refuseProposal" || refused == 1000 {
+			return false
+		}
+		refused++
+		return true
+	}
+	const moved = groupPartition + 1
+	o.change(func(*messages.Assignment) { o.table.Assignments[moved].Shared = false })
+	o.wait(time.Second)
+	if refused == 0 || refused > 21 {
+		t.Errorf("%d proposals were refused in 20 ticks", refused)
+	}
+	o.fails = nil
+	o.await("the split", func() bool { return g.nodes[g.order[0]].host.replicas[moved] != nil })
+}
+
 func TestPermanentErrorIsNotRetried(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts})
 	o.do(orderCall("a", "Charge"))

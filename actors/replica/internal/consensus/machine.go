@@ -52,6 +52,8 @@ type leadership struct {
 	moveTries, kindTries int
 	// drainUntil is the tick that ends shared.BlockDraining.
 	drainUntil uint64
+	// splitAt is the tick from which a refused split is proposed again. The refusal wakes the master, which would spin.
+	splitAt uint64
 	// spareUntil is the tick from which a purge no longer waits for slaves; 0 if no slave lagged at the last purge.
 	spareUntil uint64
 	following  following

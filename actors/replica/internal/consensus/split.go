@@ -63,7 +63,7 @@ func (mb *Member) AdvanceSplit() {
 	switch {
 	case l == nil:
 		return
-	case !mb.roster.splitDue() || !l.mode.Allows(shared.ActivitySplit) || mb.state.Applied < l.changeAt:
+	case !mb.roster.splitDue() || !l.mode.Allows(shared.ActivitySplit) || mb.state.Applied < l.changeAt || mb.env.Tick < l.splitAt:
 		l.mode.Set(shared.BlockDraining, false)
 		return
 	case !l.mode.Is(shared.BlockDraining):
@@ -92,6 +92,8 @@ func (mb *Member) AdvanceSplit() {
 	if index, ok := l.master.ProposeSplit(starts); ok {
 		l.changeAt = index
 		mb.env.Observe(shared.EventSplit, index, "", "propose")
+	} else {
+		l.splitAt = mb.env.Tick + 1
 	}
 }
 
