@@ -194,9 +194,18 @@ func (p *Pool[A]) Start(a A, tick uint64) {
 
 // End notes that an actor's batch came back, or that the replica stopped waiting for it.
 func (p *Pool[A]) End(a A) {
-	if i := slices.Index(p.running, a); i >= 0 {
-		p.running = slices.Delete(p.running, i, i+1)
+	i := slices.Index(p.running, a)
+	if i < 0 {
+		return
 	}
+	if i >= len(p.running)/2 {
+		p.running = slices.Delete(p.running, i, i+1)
+		return
+	}
+	// Batches mostly return in order, so moving the later ones would take quadratic time.
+	copy(p.running[1:], p.running[:i])
+	clear(p.running[:1])
+	p.running = p.running[1:]
 }
 
 // Running returns the actors that run a batch. Start and End change the slice.
