@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cespare/xxhash/v2"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 const (
@@ -39,23 +39,11 @@ func Partition(kind, key string, count uint32) uint64 {
 
 // Position returns the position of a key on the circle: the xxhash of its tag, or of the
 // whole key if it has none.
-func Position(key string) uint64 {
-	return xxhash.Sum64String(Tag(key))
-}
+func Position(key string) uint64 { return protocol.KeyPosition(key) }
 
 // Tag returns the part of a key that chooses its partition: the text between the
 // first "{" and the next "}" if there is any, else the whole key.
-func Tag(key string) string {
-	_, rest, found := strings.Cut(key, "{")
-	if !found {
-		return key
-	}
-	tag, _, found := strings.Cut(rest, "}")
-	if !found || tag == "" {
-		return key
-	}
-	return tag
-}
+func Tag(key string) string { return protocol.KeyTag(key) }
 
 // Slice returns the first and the last position of partition p on the circle,
 // both included. Slices of a ring differ in size by at most one position. The
