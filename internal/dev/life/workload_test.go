@@ -267,6 +267,10 @@ func (u *use) retry(attempt func(ctx context.Context) error) error {
 }
 
 func transient(err error) bool {
+	var failure *actors.Error
+	if errors.As(err, &failure) && failure.RetryAfter > 0 {
+		return true // an account backs off after the panics of a broken release
+	}
 	code := actors.CodeOf(err)
 	return code == actors.CodeUnavailable || code == actors.CodeOverloaded || code == actors.CodeOutcomeUnknown
 }
