@@ -80,6 +80,8 @@ func OpenRelease(t testing.TB, commit string) Release {
 
 // Build returns the program of a main package. The current folders replace those of the release. All
 // paths are relative to the project's directory.
+//
+// A file NAME.go.released in those folders replaces NAME.go, which may then use what the release lacks.
 func (r Release) Build(t testing.TB, pkg string, current ...string) string {
 	t.Helper()
 	replace := map[string]string{}
@@ -88,7 +90,7 @@ func (r Release) Build(t testing.TB, pkg string, current ...string) string {
 			replace[filepath.Join(r.dir, name)] = ""
 		}
 		for _, name := range filesIn(r.checkout, folder) {
-			replace[filepath.Join(r.dir, name)] = filepath.Join(r.checkout, name)
+			replace[filepath.Join(r.dir, strings.TrimSuffix(name, ".released"))] = filepath.Join(r.checkout, name)
 		}
 	}
 	out := t.TempDir()
