@@ -40,9 +40,10 @@ type Activation struct {
 	// see Stored.
 	exists, withheld bool
 	// older is set if an older version of the behavior wrote the stored state.
-	older   bool
-	buckets Buckets
-	timers  map[string]*messages.Timer
+	older        bool
+	buckets      Buckets
+	timers       map[string]*messages.Timer
+	subscription knownSubscription
 	// firing is valid during a turn that a timer caused.
 	firing *protocol.Firing
 	// recent are writes to buckets that the store does not include yet. cleared hides the store's
@@ -72,7 +73,10 @@ type Activation struct {
 	claims     *messages.CallerClaims
 	callerRead bool
 	// cache belongs to a library; see [library.Turn].
-	cache any
+	cache   any
+	derived []*derivedValue
+	// answers come from the input of the turn in progress.
+	answers protocol.Answers
 	// host is nil where turns are only repeated, as in checks.
 	host *library.Host
 	// levelMax comes from the input of the turn in progress.
@@ -154,7 +158,7 @@ func (a *Activation) Command(in Input) (Effects, error) {
 		return Effects{Stale: true}, nil
 	}
 	effects, err := a.run(in)
-	if err == nil && !effects.Deleted && in.Method.Name != messages.MethodUpgrade {
+	if err == nil && !effects.Deleted && in.Method.Name != messages.MethodUpgrade && !protocol.IsRelationMethod(in.Method.Name) {
 		a.postponeExpiry(&effects, in.Now)
 	}
 	return effects, err
@@ -170,10 +174,11 @@ func (a *Activation) Query(in Input) (Effects, error) {
 
 func (a *Activation) run(in Input) (Effects, error) {
 	a.running, a.span, a.method = true, in.Span, in.Method
-	a.levelMax = in.levelMax
+	a.levelMax, a.answers = in.levelMax, in.Answers
 	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false
 	effects, err := in.Method.run(a, in)
 	a.running, a.span, a.logger = a.broken, nil, nil
+	a.answers = protocol.Answers{}
 	a.caller, a.claims, effects.DependsOnCaller = "", nil, a.callerRead
 	return effects, err
 }
@@ -194,8 +199,11 @@ func (a *Activation) check(m *Method, query bool) error {
 
 // finishCommand ends a command: it keeps the handler's changes to the state, or reverts them.
 func (a *Activation) finishCommand(m *Method, t *turn, state, rep proto.Message, err error) (Effects, error) {
-	if t.failed() {
-		return Effects{}, a.rollBack(t.checkEffects(m)) // whatever the handler returned
+	if t.failed() { // whatever the handler returned
+		if e := t.effects.refused; e == nil || e.Code != CodeRejected {
+			return Effects{}, a.rollBack(t.checkEffects(m))
+		}
+		err = t.effects.refused
 	}
 	if err == nil {
 		t.advanceFiredTimer()

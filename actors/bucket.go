@@ -92,6 +92,11 @@ func (t *turn) write(bucket, key string, w write) {
 		p.bytes -= len(key) + len(before.value) + effectBytes
 	}
 	t.addEffect(len(key) + len(w.value))
+	t.setEntry(k, w)
+}
+
+func (t *turn) setEntry(k entry, w write) {
+	p := t.pending()
 	if p.writes == nil {
 		p.writes = t.activation.emptyWrites()
 	}

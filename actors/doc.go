@@ -72,7 +72,8 @@
 //  5. The turns of one actor never overlap.
 //
 // A handler must not block, start goroutines or keep the Tx. A Tx is not a [Client]: code that
-// waits for another actor during a turn does not compile, so actors cannot deadlock.
+// waits for another actor during a turn does not compile, so actors cannot deadlock. [Query.Ask]
+// reads another actor without blocking: the handler runs again when the answer has arrived.
 //
 // # Effects
 //
@@ -88,7 +89,9 @@
 //   - [Task.Go] starts a task: a function that is slow or has external side effects. A task runs
 //     outside of any turn, at least once, and its result comes back as a command. [DoWith] adds retries
 //     and a timeout.
-//   - [Tx.Emit] publishes an event to watchers.
+//   - [Topic.Publish] sends a message to all actors that have called [Topic.Subscribe].
+//   - [Tx.Watch] asks for a [Notice] when another actor is gone or failing.
+//   - [Tx.Emit] emits an event for clients.
 //   - [Tx.Delete] deletes the actor. [Tx.Erase] also removes its data from all files.
 //
 // These methods return no errors. If an effect is impossible, such as a send to an invalid key,
@@ -169,6 +172,8 @@
 //   - Write handlers: [Tx], [View], [Reject], [ActorID] and [Caller]. Helpers can take a [Turn] or a [Reader]. Keys
 //     have [ValidateKey], [ValidateKind], [OrderedKey] and [KeyNumber]. [StartSpan] adds a [Span] to a trace.
 //   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].
+//   - Ask for an [Answer]. Publish to a [Topic] from [NewTopic]. Keep a [Derived] value from [NewDerived].
+//   - Watch actors: a [Notice] says [Gone], [Failing], [Recovered] or [Refused].
 //   - Set timers, with options of the same type: [In], [At], [Every], [Cron], [Named], and [OnDowntime] with a
 //     [DowntimePolicy] such as [AtMost].
 //   - Define tasks: [Do], [DoWith] with a [TaskPolicy], [Limit] and [LimitBy] with a [TaskLimit], and [Reports]. Their

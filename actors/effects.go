@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -57,6 +58,8 @@ type Input struct {
 	Task *TaskInfo
 	// Failure is what [Tx.Failure] returns.
 	Failure *messages.Rejection
+	// Answers has what earlier runs of the same turn have asked; see [Query.Ask].
+	Answers protocol.Answers
 	// Span is the span of the handler, or nil if the request is not traced.
 	Span TraceSpan
 

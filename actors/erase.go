@@ -5,7 +5,7 @@ package actors
 // nodes then remove all of this data from their files; see docs/operating/data.md.
 //
 // Sends are still delivered, including this turn's sends: use them to notify other actors. The turn
-// fails if it also emits an event or starts a task, because both would keep the actor's key. Its reply
+// fails if it also emits an event, publishes or starts a task, which would keep the actor's data. Its reply
 // reaches the caller, but is not kept for a retry. Erase needs feature level 3.
 func (t *turn) Erase() {
 	t.check("Erase")
@@ -15,4 +15,4 @@ func (t *turn) Erase() {
 }
 
 // Erase is for the engine: it is [Activation.Delete] with the further effects of [Tx.Erase].
-func (a *Activation) Erase() Effects { return a.remove(true) }
+func (a *Activation) Erase() Effects { return a.remove(causeErased) }

@@ -79,7 +79,7 @@ func (a *Activation) expire(timer *messages.Timer, now time.Time) (e Effects, er
 	if err := a.Deletable(); err != nil {
 		return Effects{}, err
 	}
-	return a.Delete(), nil
+	return a.remove(causeExpired), nil
 }
 
 // setExpiry sets the timer, or removes it if it is nil.

@@ -33,7 +33,13 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 					effects, err = a.finishCommand(m, &tx.turn, nil, nil, nil)
 				}
 			}()
+			if in.CorrelationID != "" && !tx.acceptSend(req) {
+				return tx.finishWithoutHandler(), nil
+			}
 			rep, err := handle(tx, req)
+			if err == nil && tx.effects != nil && !tx.failed() {
+				tx.finishRelations()
+			}
 			return a.finishCommand(m, &tx.turn, tx.State, rep, err)
 		}
 		b.add(m, state)

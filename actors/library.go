@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,12 +20,12 @@ func ForLibrary(tx Turn) library.Turn { return libraryTurn{inTurn(tx, "ForLibrar
 // Hints is for the engine: it returns what package workflow has promised about the behavior.
 func (b *Behavior) Hints() *library.Hints { return &b.hints }
 
-// CacheBytes is for the engine: it estimates the memory that a library keeps with the activation.
+// CacheBytes is for the engine: it estimates the memory of derived values, and of what a library keeps with the activation.
 func (a *Activation) CacheBytes() int {
 	if cache, ok := a.cache.(library.Sized); ok {
-		return cache.MemoryBytes()
+		return cache.MemoryBytes() + a.derivedBytes()
 	}
-	return 0
+	return a.derivedBytes()
 }
 
 // SetHost is for the engine: it connects an activation to its node or test.
@@ -43,6 +44,13 @@ func (a *Activation) level() uint32 {
 }
 
 func (a *Activation) allows(f feature.Feature) bool { return f.At(a.level()) }
+
+// require fails the turn unless the cluster's level has a feature. what names it, in the plural.
+func (t *turn) require(f feature.Feature, what string) {
+	if !t.activation.allows(f) {
+		t.refuse(failed(nil, "%s %s", what, protocol.NeedFinalizedUpgrade))
+	}
+}
 
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
@@ -111,6 +119,15 @@ func (l libraryTurn) Warn(message string, args ...any) {
 func (l libraryTurn) SenderHandlesRejection() bool {
 	h := l.t.activation.host
 	return h != nil && h.Request.SenderHandlesRejection
+}
+
+func (l libraryTurn) Send(s *messages.Send) { l.t.addSend(s) }
+
+func (l libraryTurn) SendNumber() uint64 {
+	if h := l.t.activation.host; h != nil {
+		return h.Request.SendNumber
+	}
+	return 0
 }
 
 func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }

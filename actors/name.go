@@ -3,6 +3,8 @@ package actors
 import (
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 const (
@@ -19,7 +21,9 @@ const (
 )
 
 // ReservedKind is for the engine: it reports whether a kind belongs to the cluster itself.
-func ReservedKind(kind string) bool { return kind == SystemKind || kind == SubscriptionKind }
+func ReservedKind(kind string) bool {
+	return kind == SystemKind || kind == SubscriptionKind || kind == protocol.TopicKind
+}
 
 // ActorID identifies one actor in the cluster.
 type ActorID struct {

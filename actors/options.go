@@ -87,7 +87,7 @@ func (b *Behavior) MaxTimers() int { return b.timersMax }
 func (b *Behavior) HasOnPassivate() bool { return b.passivated != nil }
 
 // OnActivate sets a function that runs when an actor is activated on a node, for example to count activations in a
-// metric. It can read state and buckets, but not change them, and it has no place to keep data for later turns. It may
+// metric. It can read state and buckets, but not change them. To keep data for later turns, use a [Derived] value. It may
 // run any number of times for an actor, also on several nodes at the same time. A panic in it is ignored. The View's
 // Now is the zero time.
 func OnActivate[S proto.Message](f func(v View[S])) Option {

@@ -2,7 +2,6 @@ package actors
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -47,6 +46,13 @@ type pendingEffects struct {
 	canceled []CanceledTask
 	// stopped are the tasks of earlier turns that the turn stops and does not cancel.
 	stopped []library.StoppedTask
+	// asks are those of this run of the handler, and askBytes is their size.
+	asks     []*protocol.Ask
+	askBytes int
+	// subscribed names the topics that the turn has subscribed to. acknowledgment ends the batch of the message that it handles.
+	subscribed     []string
+	acknowledgment *messages.Send
+	published      bool
 	// spans is nil until a library changes the tracing of the turn.
 	spans *library.Spans
 	// moreTimers is the number of timers that the turn adds, minus the number that it removes.
@@ -127,7 +133,10 @@ func (t *turn) checkEffects(m *Method) error {
 
 // refusal returns the error of a handler that the engine has ended.
 func refusal(m *Method, id ActorID, e *Error) *Error {
-	return &Error{Code: e.Code, Message: fmt.Sprintf("%s of %s: %s", m.Name, id, e.Message), RetryAfter: e.RetryAfter, Err: e.Err}
+	if protocol.Unanswered(e.Err) != nil {
+		return e // no caller sees it
+	}
+	return &Error{Code: e.Code, Message: m.Name + " of " + id.String() + ": " + e.Message, RetryAfter: e.RetryAfter, Err: e.Err}
 }
 
 // moveTo moves the effects into e, and applies them to the activation.
@@ -177,7 +186,7 @@ func (t *turn) Emit(event proto.Message) {
 	p.events = append(p.events, &messages.Emitted{Type: string(name), Payload: payload})
 }
 
-// Delete deletes the actor at the end of this turn, with its state, buckets and timers. The
+// Delete deletes the actor at the end of this turn, with its state, buckets, timers, topics and watches. The
 // next command finds an empty state. The turn's sends, events and tasks take effect; its other
 // changes are discarded. Until the handler returns, all data can still be read. A declared
 // [Schedule] continues.
@@ -202,9 +211,10 @@ func (t *turn) CorrelationID() string {
 
 // Delete is for the engine: it deletes the actor without a handler, with its state, buckets and timers. Call it only if
 // [Activation.Deletable] returns nil.
-func (a *Activation) Delete() Effects { return a.remove(false) }
+func (a *Activation) Delete() Effects { return a.remove(causeDeleted) }
 
-func (a *Activation) remove(erase bool) Effects {
+func (a *Activation) remove(cause string) Effects {
+	erase := cause == causeErased
 	e := Effects{Deleted: true, Erased: erase}
 	a.erased = a.erased || erase
 	if removal := a.behavior.hints.Removal; removal != nil && a.allows(feature.Removals) {
@@ -215,6 +225,8 @@ func (a *Activation) remove(erase bool) Effects {
 		}
 		a.canceled = append(a.canceled, e.Canceled...)
 	}
+	last, _ := a.lastSends(cause) // Deletable has reported the error
+	e.Sends = append(e.Sends, last...)
 	a.reset(&e, nil)
 	if a.broken {
 		a.broken, a.running = false, false
@@ -237,6 +249,7 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	e.Timers = a.changeTimers(canceled)
 	a.state = a.behavior.state.New().Interface()
 	a.last, a.dirty, a.older = nil, false, false
+	a.derived, a.subscription = nil, knownSubscription{}
 	a.dropRecent()
 	if cache, ok := a.cache.(library.Closer); ok {
 		cache.Close()
@@ -266,7 +279,11 @@ func (a *Activation) emptyWrites() map[entry]write {
 const recentKept = 64
 
 func (a *Activation) dropRecent() {
-	if len(a.recent) > recentKept {
+	if len(a.recent) == 0 {
+		return
+	}
+	_, related := a.recent[entry{protocol.CountsBucket, protocol.CountsKey}] // the actor may never write another entry
+	if related || len(a.recent) > recentKept {
 		a.recent = nil
 	}
 	clear(a.recent)

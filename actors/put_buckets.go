@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -127,7 +128,7 @@ func (d *bucketDiff) write(e *messages.BucketWrite) {
 	d.bytes += len(e.GetBucket()) + len(e.GetKey()) + len(e.GetValue()) + effectBytes
 }
 
-// names returns the buckets that may have entries, in order.
+// names returns the user's buckets that may have entries, in order.
 func (r *bucketReader) names() ([]string, error) {
 	set := map[string]bool{}
 	for k := range r.activation.recent {
@@ -146,5 +147,5 @@ func (r *bucketReader) names() ([]string, error) {
 			set[name] = true
 		}
 	}
-	return slices.Sorted(maps.Keys(set)), nil
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(set)), protocol.IsRelationBucket), nil
 }

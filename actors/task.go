@@ -42,7 +42,7 @@ func (task Task[Req, Rep]) Name() string { return task.name }
 // String returns kind.Name.
 func (task Task[Req, Rep]) String() string { return task.kind + "." + task.name }
 
-// Taker is any command whose request is an M. [Task.Go] delivers a task's result to a Taker.
+// Taker is any command whose request is an M. It takes the result of a task, the messages of a topic, or notices.
 type Taker[M proto.Message] interface {
 	takes(M) (kind, name string)
 }

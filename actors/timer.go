@@ -95,7 +95,7 @@ func OnDowntime(p DowntimePolicy) SendOption {
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
 	t.refuseDeclared("Cancel", name)
-	set := t.hasTimer(name) && !protocol.IsScheduleTimer(name) && name != protocol.ExpiryTimer
+	set := t.hasTimer(name) && !protocol.IsScheduleTimer(name) && name != protocol.ExpiryTimer && name != protocol.FailingTimer
 	if set {
 		t.putTimer(name, nil)
 	}
@@ -182,8 +182,10 @@ func (t *turn) freeName() string {
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
 	n := len(t.activation.timers) + t.effects.moreTimers
-	if t.activation.timers[protocol.ExpiryTimer] != nil {
-		n--
+	for _, own := range []string{protocol.ExpiryTimer, protocol.FailingTimer} {
+		if t.activation.timers[own] != nil {
+			n--
+		}
 	}
 	if t.fired != nil && !protocol.Repeats(t.activation.timers[t.fired.GetName()]) {
 		n-- // it fired, which moreTimers does not include

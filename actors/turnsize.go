@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -49,8 +50,11 @@ func (a *Activation) checkSize(m *Method, state, reply int, p *pendingEffects) e
 }
 
 // Deletable is for the engine: it returns an error if the effects of [Activation.Delete] would not fit into a log
-// entry.
-func (a *Activation) Deletable() error { return a.checkDeletionSize("the deletion", 0) }
+// entry, or if the actor's relations can't be read.
+func (a *Activation) Deletable() error {
+	last, err := a.lastSends(causeDeleted)
+	return cmp.Or(a.checkDeletionSize("the deletion", sizeOf(last)), err)
+}
 
 // checkDeletionSize returns an error if a deletion does not fit into a log entry. The entry names
 // each timer of the actor. more is the size of the turn's other effects, in bytes.

@@ -801,6 +801,9 @@ type Turn struct {
 	Caller     string `protobuf:"bytes,30,opt,name=caller,proto3" json:"caller,omitempty"`
 	// The turn's partition, counted from the first one of the log's group.
 	Offset uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
+	// For the history of an actor: the queries that the turn asked, as KIND.METHOD, separated by spaces. It names no keys,
+	// which an erasure could not reach. Written from level 5 on.
+	Asked string `protobuf:"bytes,32,opt,name=asked,proto3" json:"asked,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
 	// IDs of the actor's earlier tasks that the turn stopped; see Work.stopped. Written from level 4 on.
@@ -1000,6 +1003,13 @@ func (x *Turn) GetOffset() uint32 {
 		return x.Offset
 	}
 	return 0
+}
+
+func (x *Turn) GetAsked() string {
+	if x != nil {
+		return x.Asked
+	}
+	return ""
 }
 
 func (x *Turn) GetCanceledTasks() []uint64 {
@@ -1409,7 +1419,9 @@ type ErasedSend struct {
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Sequence  uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// In Erasures: when the oldest erasure that waits for it was made.
-	Since         int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// It stands for the sends of topics, which may have the data of any erased actor. Written from level 5 on.
+	OfTopics      bool `protobuf:"varint,4,opt,name=of_topics,json=ofTopics,proto3" json:"of_topics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1463,6 +1475,13 @@ func (x *ErasedSend) GetSince() int64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *ErasedSend) GetOfTopics() bool {
+	if x != nil {
+		return x.OfTopics
+	}
+	return false
 }
 
 // Erasures summarizes the erasures of a partition, without naming their actors.
@@ -1660,6 +1679,7 @@ type Cause struct {
 	//	*Cause_Update
 	//	*Cause_Atomic
 	//	*Cause_Lock
+	//	*Cause_Asked
 	Cause         isCause_Cause `protobuf_oneof:"cause"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1765,6 +1785,15 @@ func (x *Cause) GetLock() *ReadLock {
 	return nil
 }
 
+func (x *Cause) GetAsked() bool {
+	if x != nil {
+		if x, ok := x.Cause.(*Cause_Asked); ok {
+			return x.Asked
+		}
+	}
+	return false
+}
+
 type isCause_Cause interface {
 	isCause_Cause()
 }
@@ -1804,6 +1833,11 @@ type Cause_Lock struct {
 	Lock *ReadLock `protobuf:"bytes,161,opt,name=lock,proto3,oneof"`
 }
 
+type Cause_Asked struct {
+	// A turn waits for the answer. Only queries have this cause. Sent from level 5 on.
+	Asked bool `protobuf:"varint,162,opt,name=asked,proto3,oneof"`
+}
+
 func (*Cause_Delivery) isCause_Cause() {}
 
 func (*Cause_Fired) isCause_Cause() {}
@@ -1817,6 +1851,8 @@ func (*Cause_Update) isCause_Cause() {}
 func (*Cause_Atomic) isCause_Cause() {}
 
 func (*Cause_Lock) isCause_Cause() {}
+
+func (*Cause_Asked) isCause_Cause() {}
 
 // Delivery identifies a send at its receiver by source and sequence. The receiving
 // partition keeps one session per sending partition, so that each send takes effect once.
@@ -5723,7 +5759,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xb8\b\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xce\b\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5746,7 +5782,8 @@ const file_log_proto_rawDesc = "" +
 	"\vduration_us\x18\x1d \x01(\rR\n" +
 	"durationUs\x12\x16\n" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
-	"\x06offset\x18\x1f \x01(\rR\x06offset\x12%\n" +
+	"\x06offset\x18\x1f \x01(\rR\x06offset\x12\x14\n" +
+	"\x05asked\x18  \x01(\tR\x05asked\x12%\n" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +
@@ -5783,12 +5820,13 @@ const file_log_proto_rawDesc = "" +
 	"\apatient\x18\n" +
 	" \x01(\bR\apatient\"7\n" +
 	"\aErasure\x12,\n" +
-	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\\\n" +
+	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"y\n" +
 	"\n" +
 	"ErasedSend\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\x03R\x05since\"f\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x1b\n" +
+	"\tof_topics\x18\x04 \x01(\bR\bofTopics\"f\n" +
 	"\bErasures\x12\x16\n" +
 	"\x06newest\x18\x01 \x01(\x03R\x06newest\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12,\n" +
@@ -5801,7 +5839,7 @@ const file_log_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
 	"\x06erased\x18\x02 \x01(\x03R\x06erased\x12\x16\n" +
 	"\x06purged\x18\x03 \x01(\x03R\x06purged\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since\"\xdf\x02\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\"\xf8\x02\n" +
 	"\x05Cause\x122\n" +
 	"\bdelivery\x18\x01 \x01(\v2\x14.ringmaster.DeliveryH\x00R\bdelivery\x12)\n" +
 	"\x05fired\x18\x02 \x01(\v2\x11.ringmaster.FiredH\x00R\x05fired\x12*\n" +
@@ -5809,7 +5847,8 @@ const file_log_proto_rawDesc = "" +
 	"\x06report\x18P \x01(\v2\x16.ringmaster.TaskReportH\x00R\x06report\x120\n" +
 	"\x06update\x18Q \x01(\v2\x16.ringmaster.TaskUpdateH\x00R\x06update\x121\n" +
 	"\x06atomic\x18\xa0\x01 \x01(\v2\x16.ringmaster.AtomicSendH\x00R\x06atomic\x12+\n" +
-	"\x04lock\x18\xa1\x01 \x01(\v2\x14.ringmaster.ReadLockH\x00R\x04lockB\a\n" +
+	"\x04lock\x18\xa1\x01 \x01(\v2\x14.ringmaster.ReadLockH\x00R\x04lock\x12\x17\n" +
+	"\x05asked\x18\xa2\x01 \x01(\bH\x00R\x05askedB\a\n" +
 	"\x05cause\"\xf4\x02\n" +
 	"\bDelivery\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\x04R\x06source\x12\x1a\n" +
@@ -6356,6 +6395,7 @@ func file_log_proto_init() {
 		(*Cause_Update)(nil),
 		(*Cause_Atomic)(nil),
 		(*Cause_Lock)(nil),
+		(*Cause_Asked)(nil),
 	}
 	file_log_proto_msgTypes[23].OneofWrappers = []any{}
 	file_log_proto_msgTypes[32].OneofWrappers = []any{

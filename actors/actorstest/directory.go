@@ -66,6 +66,8 @@ func (w *World) removeActor(id actors.ActorID, erase bool) error {
 			effects.Canceled = append(effects.Canceled, actors.CanceledTask(task))
 		}
 	}
+	effects.Sends = append(effects.Sends, w.lastSends(s, erase)...)
+	s.failures = failures{}
 	w.apply(s, effects)
 	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool {
 		return !protocol.IsScheduleTimer(c.GetName())

@@ -16,6 +16,7 @@ func (w *World) EraseActor(_ context.Context, id actors.ActorID) error {
 // count them.
 func (w *World) erase(s *actorRecord) {
 	s.erasures++
+	w.eraseFromTopics(s)
 	for i := range w.events {
 		if w.events[i].Actor == s.id {
 			w.events[i] = actors.Event{}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -136,6 +137,9 @@ func (w *World) deliver(s *Send) error {
 // accepted ends a send that took effect. The reply goes to the command that ReplyTo names.
 func (w *World) accepted(s *Send, reply []byte) {
 	w.remove(s)
+	if h := protocol.ParseTopicHeader(s.CorrelationID); s.From.Kind == protocol.TopicKind && h.Alone() {
+		w.answer(s, protocol.TopicAcknowledge, nil, nil)
+	}
 	if s.replyTo != "" {
 		w.answer(s, s.replyTo, reply, nil)
 	}

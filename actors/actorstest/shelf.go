@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -63,7 +64,7 @@ func (b *memoryBuckets) clone() memoryBuckets {
 func (b *memoryBuckets) sizes() []*messages.BucketSize {
 	var sizes []*messages.BucketSize
 	for _, name := range slices.Sorted(maps.Keys(b.buckets)) {
-		if n := len(b.buckets[name]); n > 0 {
+		if n := len(b.buckets[name]); n > 0 && name != protocol.CountsBucket {
 			sizes = append(sizes, &messages.BucketSize{Bucket: name, Entries: uint64(n)})
 		}
 	}

@@ -30,7 +30,7 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	if s == nil {
 		return nil
 	}
-	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), protocol.IsExpiry)
+	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), protocol.IsOwnTimer)
 	timers := make([]Timer, len(own))
 	for i, c := range own {
 		t := c.GetTimer()
@@ -126,7 +126,7 @@ func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 		fired.GiveUp = failures >= failuresMax
 		_, m, reply := w.method(s.id, c.GetTimer().GetMethod())
 		if reply == nil || fired.GetGiveUp() || protocol.IsExpiry(c) {
-			reply = w.run(s, actors.Input{Method: m, Payload: c.GetTimer().GetPayload(), Fired: fired})
+			reply = w.run(s, actors.Input{Method: m, Payload: w.payloadOf(s, c), Fired: fired})
 		}
 		if isDurable(reply) {
 			if fired.GetGiveUp() {

@@ -108,6 +108,28 @@ func (b *bench) in(key string, job func(tx toyTx)) {
 	}
 }
 
+// failsIn checks that a function fails the turn of an actor, and that the turn has no effect.
+func (b *bench) failsIn(key, want string, job func(tx toyTx)) {
+	b.t.Helper()
+	value := b.value(key)
+	sends := len(b.Sent())
+	b.toy.job = func(tx toyTx) {
+		tx.State.Value++
+		job(tx)
+	}
+	if _, err := do.Call(b.t.Context(), b, key, &pb.GetRequest{}); err == nil || !strings.Contains(err.Error(), want) {
+		b.t.Errorf("got the error %v, want %q", err, want)
+	}
+	if b.value(key) != value || len(b.Sent()) != sends {
+		b.t.Errorf("the turn that failed with %q has effects", want)
+	}
+}
+
+func (b *bench) set(key string, value int64) {
+	b.t.Helper()
+	b.in(key, func(tx toyTx) { tx.State.Value = value })
+}
+
 func (b *bench) value(key string) int64 {
 	b.t.Helper()
 	n, err := get.Call(b.t.Context(), b, key, &pb.GetRequest{})

@@ -150,7 +150,10 @@ func (w *World) runAs(s *actorRecord, in actors.Input, isReport bool) *messages.
 func (w *World) handleTurn(s *actorRecord, in actors.Input) (handledTurn, error) {
 	in.Now = w.now
 	in.Seed = w.rand.Uint64()
-	effects, err := w.handle(s, in)
+	effects, err := w.handleWithAsks(s, &in)
+	if err != nil {
+		w.turnFailed(s, in, actors.ToReply(err), s.live == nil)
+	}
 	t := handledTurn{actor: s, in: in, effects: effects}
 	if err == nil && w.explores(t) {
 		w.checkReplay(s, in, effects)
@@ -220,6 +223,7 @@ func handlerStack(stack string) string {
 // store applies the effects of a turn on its own actor.
 func (a *actorRecord) store(e actors.Effects) {
 	if e.Deleted {
+		a.failures = failures{}
 		a.stored, a.version, a.shelf = actors.Stored{Timers: a.stored.Timers}, 0, memoryBuckets{} // e.Timers has those that end
 	}
 	if e.Changed {
@@ -228,7 +232,9 @@ func (a *actorRecord) store(e actors.Effects) {
 		a.version++
 	}
 	a.shelf.write(e.Buckets)
-	a.setTimers(e.Timers)
+	if a.id.Kind != protocol.TopicKind { // its timer only looks for lost sends
+		a.setTimers(e.Timers)
+	}
 }
 
 // apply applies the effects of a turn.
@@ -239,6 +245,7 @@ func (w *World) apply(s *actorRecord, e actors.Effects) {
 	}
 	for _, m := range e.Sends {
 		w.noteForeign(s.id, m.GetKind())
+		s.notePublished(m)
 		w.sends = append(w.sends, &Send{
 			From: s.id, To: actors.ActorID{Kind: m.GetKind(), Key: m.GetKey()}, Method: m.GetMethod(), Payload: m.GetPayload(),
 			CorrelationID: m.GetCorrelationId(), compensation: m.GetIfRejected(), replyTo: m.GetReplyTo(), world: w,

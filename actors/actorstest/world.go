@@ -14,6 +14,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/actors/internal/topic"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Start is the time at which every World starts: noon on a Monday in the middle of a year, so
@@ -64,7 +66,9 @@ type actorRecord struct {
 	// host has no logger in the copies on which Explore repeats a turn.
 	host library.Host
 	// erasures counts how often the actor was erased.
-	erasures int
+	erasures    int
+	failures    failures
+	publishedTo []actors.ActorID
 }
 
 // New returns a World with these behaviors and no actors yet. Their declared schedules begin at
@@ -72,7 +76,7 @@ type actorRecord struct {
 func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 	t.Helper()
 	w := &World{
-		t: t, now: Start, behaviors: map[string]*actors.Behavior{},
+		t: t, now: Start, behaviors: map[string]*actors.Behavior{protocol.TopicKind: topic.Behavior()},
 		subjects: map[actors.ActorID]*actorRecord{}, answers: map[answerKey]answer{}, foreign: map[string]bool{},
 		fakes: map[string]func(context.Context, []byte) ([]byte, error){},
 	}

@@ -223,7 +223,7 @@ func skipsQueue(r *call.Request) bool {
 	case *messages.Question_Unlock, *messages.Question_Hurry, *messages.Question_EnterGate, *messages.Question_LeaveGate:
 		return true
 	}
-	return r.Call.GetCause().GetAtomic() != nil
+	return r.Call.GetCause().GetAtomic() != nil || r.Call.GetCause().GetAsked()
 }
 
 // enqueue adds a request to the backlog.

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/purge"
+	"github.com/ringmaster/ringmaster/actors/internal/topic"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -51,6 +52,8 @@ func Start(cfg Config) (*Node, error) {
 	}
 	behaviors[ring.SystemKind] = ringowner.Behavior()
 	behaviors[actors.SubscriptionKind] = subscription.Behavior()
+	behaviors[protocol.TopicKind] = topic.Behavior()
+	behaviors[protocol.TopicKind].SetFaults(cfg.Faults)
 
 	n := &Node{cfg: cfg, gateway: newGateway(cfg)}
 	// The second seed is "node" in ASCII. It separates this stream from others with the same

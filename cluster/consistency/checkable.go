@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -76,6 +77,9 @@ func (a *testActor) run(m *actors.Method, payload []byte) (outcome []byte, sideE
 		run = activation.Query
 	}
 	e, err := run(actors.Input{Method: m, Payload: payload, Now: a.now, Seed: a.seed})
+	if protocol.Unanswered(err) != nil {
+		return nil, "asks other actors"
+	}
 	if err != nil {
 		return []byte("failed"), ""
 	}

@@ -219,6 +219,10 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 				if err := r.checkLevel(ctx, feature.Subscriptions.Level(), "the backup has subscriptions, which need"); err != nil {
 					return err
 				}
+			case k.GetKind() == protocol.TopicKind:
+				if err := r.checkLevel(ctx, feature.Relations.Level(), "the backup has topics, which need"); err != nil {
+					return err
+				}
 			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):
 				if version < k.GetVersion() {
 					r.o.Say("the nodes do not serve version %d of kind %s; such actors are restored, but calls to them fail",

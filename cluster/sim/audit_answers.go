@@ -33,6 +33,7 @@ func (f *finalChecks) checkAnswers(paths map[actors.ActorID][]committed.TurnStat
 	for _, check := range f.clients.laterChecks {
 		check(answers)
 	}
+	answers.Asks()
 	searcher := consistency.NewChecker(log.Behaviors...)
 	committed.SetInitialStates(searcher, paths)
 	logged := !log.Empty() // tests of the simulator replace the engine

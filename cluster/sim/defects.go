@@ -30,6 +30,8 @@ const (
 	NeedsEvents  Need = "events"
 	// NeedsTransactions: a behavior with actors.Atomic, and clients with actors.ReadTogether.
 	NeedsTransactions Need = "transactions"
+	// NeedsRelations: behaviors that ask, publish and watch.
+	NeedsRelations Need = "asks, topics and watches"
 	// NeedsLiveQueries: clients that run live queries; see actors.Query.Live.
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
@@ -88,6 +90,8 @@ var defects = []Defect{
 	{"archive-log-cut", "replicas keep the log until it is archived", NeedsArchive},
 	{"archive-rollback-unnoticed", "the archive leaves a history that the cluster has left", NeedsDisasters},
 	{"archive-split-ignored", "the archive has a partition's entries from before its split", NeedsArchive},
+	{"ask-overtaken", "sends keep their order", NeedsRelations},
+	{"ask-stale", "an ask sees a current state", NeedsRelations},
 	{"atomic-send-ungated", "an atomic send is delivered after its prepared turn is committed", NeedsTransactions},
 	{"backlog-unthrottled", "a backlog causes no election, and delays no call", NeedsTimers},
 	{"backup-unconfirmed", "only the current master takes a backup", NeedsBackups},
@@ -134,6 +138,7 @@ var defects = []Defect{
 	{"missed-runs-dropped", "a schedule makes up for missed runs", NeedsSchedules},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},
+	{"notice-lost", "each watcher gets one notice of a deletion", NeedsRelations},
 	{"numbers-reused", "sends after a recovery are delivered", NeedsDisasters},
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
 	{"outbox-replayed", "a send takes effect once", NeedsSends},
@@ -171,6 +176,7 @@ var defects = []Defect{
 	{"split-torn", "a split changes the old and the new replicas atomically", NeedsSplits},
 	{"split-undrained", "a log has no effects on partitions that were split off", NeedsSplits},
 	{"stale-read", "a query sees every command that was acknowledged before it", NeedsCommands},
+	{"subscriber-skipped", "each subscriber gets each message once, in the topic's order", NeedsRelations},
 	{"task-attempts-forgotten", "a task's failures count across failovers", NeedsTasks},
 	{"task-canceled-delivered", "nothing of a canceled task takes effect", NeedsTasks},
 	{"task-handover-ignored", "a planned transfer starts no task again", NeedsTasks},
@@ -180,6 +186,7 @@ var defects = []Defect{
 	{"timer-early", "a timer fires when it is due", NeedsTimers},
 	{"timer-hint-dropped", "a timer that its own turn sets for the same time fires again", NeedsTimers},
 	{"timer-twice", "a timer fires once", NeedsTimers},
+	{"topic-order-unchecked", "each subscriber gets each message once, in the topic's order", NeedsRelations},
 	{"transactions-always-wait", "transactions do not deadlock", NeedsTransactions},
 	{"turns-reordered", "the results of an actor's turns are applied in order", NeedsCommands},
 	{"turns-repeated", "the results of a turn are applied once", NeedsCommands},

@@ -30,6 +30,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return mirrored(seed)
 	case d.Needs == NeedsTransactions:
 		return stageTransactions(seed)
+	case d.Needs == NeedsRelations:
+		return stageCircle(seed)
 	case d.Needs == NeedsArchive:
 		return stageArchiveOutage(seed)
 	case d.Needs == NeedsDisasters && strings.HasPrefix(d.Name, "archive-"):
@@ -66,7 +68,7 @@ func TestPlantedDefects(t *testing.T) {
 				cfg, body := proving(d, seed)
 				// Turns run again without the library's defects, so each of them fails that check. It must
 				// also violate its own guarantee, which is checked at the end.
-				ofLibrary := d.Needs == NeedsWorkflows || d.Needs == NeedsParkedRuns
+				ofLibrary := d.Needs == NeedsWorkflows || d.Needs == NeedsParkedRuns || d.Needs == NeedsRelations
 				cfg.Plant, cfg.failFast = []string{d.Name}, !ofLibrary
 				r := Run(cfg, body)
 				if r.OK() || (ofLibrary && !slices.Contains(r.violated, d.Breaks)) {

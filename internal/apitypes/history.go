@@ -34,7 +34,8 @@ type TurnView struct {
 	Index uint64    `json:"index"`
 	Term  uint64    `json:"term"`
 	Time  time.Time `json:"time"`
-	// Cause is "call", "send", "timer", "task", "delete", or "release" for a change of declared schedules.
+	// Cause is "call", "send", "timer", "task", "delete", "release" for a change of declared schedules, or "failure" for the
+	// notices about a failing actor.
 	Cause  string `json:"cause"`
 	Method string `json:"method,omitempty"`
 	// Caller is the name of the client, or "client " and the beginning of its session's ID if
@@ -56,6 +57,8 @@ type TurnView struct {
 	Events int `json:"events"`
 	Sends  int `json:"sends"`
 	Tasks  int `json:"tasks"`
+	// Interactions describe the turn's asks, topics and watches, such as "asked product.Price".
+	Interactions []string `json:"interactions,omitempty"`
 	// Repair is the ID of the repair that the turn belongs to.
 	Repair string `json:"repair,omitempty"`
 	// Transaction is nil unless the turn is part of one.

@@ -66,6 +66,8 @@ var (
 	LocalTransactions  = add(5, "transactions in one commit")
 	PatientSends       = add(5, "transactions that wait instead of starting again")
 	TimerTransactions  = add(5, "transactions of timers and task results")
+	Asks               = add(5, "asks")
+	Relations          = add(5, "topics, and watches between actors")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

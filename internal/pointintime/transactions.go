@@ -36,7 +36,8 @@ type Part struct {
 	// Repair is the ID of the turn's repair, if any.
 	Method, Repair string
 	Time           time.Time
-	// Changed is set if the turn wrote to the state or the buckets, or undid a turn that did.
+	// Changed is set if the turn wrote to the state or the buckets, or undid a turn that did. Repairs leave topics alone, so
+	// theirs never counts.
 	Changed bool
 }
 
@@ -56,7 +57,7 @@ func (o *openTransactions) add(t Turn) *Transaction {
 	}
 	var parts []Part
 	for _, name := range cause.GetLocked() {
-		parts = append(parts, Part{Actor: cloneID(name.GetKind(), name.GetKey()), Changed: true})
+		parts = append(parts, Part{Actor: cloneID(name.GetKind(), name.GetKey()), Changed: name.GetKind() != protocol.TopicKind})
 	}
 	place := len(parts)
 	parts = append(parts, t.Part())
@@ -92,9 +93,10 @@ func (o *openTransactions) endAll() {
 
 // Part summarizes a turn. The result keeps no part of the turn's entry in memory.
 func (t Turn) Part() Part {
+	changed := t.GetState() != nil || len(protocol.DataWrites(t.Turn)) > 0 || protocol.UndoneBy(t.Turn) != ""
 	return Part{
 		Actor: cloneID(t.GetKind(), t.GetKey()), Method: strings.Clone(t.GetMethod()), Repair: protocol.RepairOf(t.Turn), Time: t.Time,
-		Changed: t.GetState() != nil || len(t.GetBuckets()) > 0 || protocol.UndoneBy(t.Turn) != "",
+		Changed: changed && t.GetKind() != protocol.TopicKind,
 	}
 }
 

@@ -56,6 +56,8 @@ type ErasurePartition struct {
 	Newest    time.Time `json:"newest"`
 	// SendsSince is the time of the oldest erasure whose actor has undelivered sends; absent: no actor has any.
 	SendsSince time.Time `json:"sends_since,omitzero"`
+	// TopicSends is set if those include sends of topics, which may have the data of an actor in another partition.
+	TopicSends bool `json:"topic_sends,omitempty"`
 	// Nodes are the members that have not reported the purge of the newest erasure.
 	Nodes []ErasureNode `json:"nodes"`
 }
@@ -83,6 +85,7 @@ func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []Er
 		s.Newest = p.Newest
 	}
 	for _, send := range e.GetSends() {
+		p.TopicSends = p.TopicSends || send.GetOfTopics()
 		if since := timeOf(send.GetSince()); p.SendsSince.IsZero() || since.Before(p.SendsSince) {
 			p.SendsSince = since
 		}

@@ -64,7 +64,12 @@ func OldRejectionNotes() []byte {
 	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), rejectionNotesMax)
 }
 
-// IsRejectionNotes reports whether a name comes from RejectionNotes or OldRejectionNotes.
+// TopicNotes is RejectionNotes for the partitions of the topics that the actors of a kind have used.
+func TopicNotes(kindTag uint32) []byte {
+	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), uint16(rejectionNotesMax+1+kindTag%rejectionNotesMax))
+}
+
+// IsRejectionNotes reports whether a name comes from RejectionNotes, OldRejectionNotes or TopicNotes.
 func IsRejectionNotes(client string) bool {
 	return len(client) == len(rejectionNotesPrefix)+2 && strings.HasPrefix(client, rejectionNotesPrefix)
 }

@@ -35,7 +35,7 @@ func (k *Types) AddChanges(v *apitypes.TurnView, t *messages.Turn, before State,
 		}
 		k.addDifferences(v, before.Data, after.Data)
 	}
-	for _, w := range clip(v, t.GetBuckets()) {
+	for _, w := range clip(v, protocol.DataWrites(t)) {
 		c := apitypes.TurnChange{Action: "removed", Path: EntryPath(w)}
 		if !w.GetDeleted() {
 			c.Action = "set"

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,8 +33,16 @@ type Request struct {
 	Span actors.TraceSpan
 	// Evaluation marks the call with which a master runs a live query.
 	Evaluation bool
+	// AskBytes is the memory of the asks of its turn. Only the master uses it.
+	AskBytes int
 
 	answered atomic.Bool
+}
+
+// EarlierRuns is what the next run of a handler gets from the runs that have waited for answers.
+type EarlierRuns struct {
+	Answers protocol.Answers
+	Seed    uint64
 }
 
 // Trail is a coordinator's record of a pending request.

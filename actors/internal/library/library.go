@@ -46,6 +46,10 @@ type Node interface {
 
 // Effects is the part of a [Turn] that concerns its sends and tasks.
 type Effects interface {
+	// Send adds a send without checking its receiver or any limit.
+	Send(*messages.Send)
+	// SendNumber is the number, in its stream, of the send that the turn handles. It is 0 outside a node.
+	SendNumber() uint64
 	// RequireOwnCommand fails the turn unless its own behavior has this command.
 	RequireOwnCommand(kind, name string)
 	// CheckSend returns the error with which a send of this command would fail the turn, or nil.
@@ -95,12 +99,14 @@ type Host struct {
 	Request Request
 }
 
-// Request is what only the logging of a turn may know about its request.
+// Request is what a node knows about a request, and a check that repeats the turn does not.
 type Request struct {
 	// Trace is the trace that the request belongs to, recorded or not; nil: none.
 	Trace *messages.TraceContext
 	// SenderHandlesRejection implements [Warnings.SenderHandlesRejection].
 	SenderHandlesRejection bool
+	// SendNumber implements [Effects.SendNumber].
+	SendNumber uint64
 }
 
 // ErrYielded is the cause of the error of a turn that has called [Turn.Yield].

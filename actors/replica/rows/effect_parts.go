@@ -16,9 +16,10 @@ type partDecoder struct {
 	causes  slab[decodedCause]
 	indexes slab[messages.IndexChange]
 
-	atomics   slab[decodedAtomic]
-	positions slab[messages.LogPosition]
-	locals    slab[decodedLocal]
+	deliveries slab[decodedDelivery]
+	atomics    slab[decodedAtomic]
+	positions  slab[messages.LogPosition]
+	locals     slab[decodedLocal]
 	// names caches recent names of methods, buckets, tasks and nodes, by a hash.
 	names [32]string
 }
@@ -51,6 +52,7 @@ func (p *partDecoder) reset() {
 	p.tasks.reset()
 	p.causes.reset()
 	p.indexes.reset()
+	p.deliveries.reset()
 	p.atomics.reset()
 	p.positions.reset()
 	p.locals.reset()
@@ -217,6 +219,9 @@ func (p *partDecoder) cause(data []byte, t *messages.Turn) error {
 	return orKnown(eachField(data, func(tag, _ uint64, value []byte) error {
 		if tag == 160<<3|length && c.cause.Cause == nil {
 			return p.atomicCause(value, &c.cause)
+		}
+		if tag == 1<<3|length && c.cause.Cause == nil {
+			return p.deliveryCause(value, &c.cause)
 		}
 		if tag != 3<<3|length {
 			return errRare

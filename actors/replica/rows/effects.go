@@ -124,6 +124,8 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Version = number
 		case 21<<3 | length:
 			return d.parts.bucketWrite(value, t)
+		case 22<<3 | length:
+			return d.parts.send(value, t)
 		case 23<<3 | length:
 			return d.parts.timerChange(value, t)
 		case 25<<3 | length:
@@ -138,6 +140,8 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Caller = shared(value, last.GetCaller())
 		case 31<<3 | varint:
 			t.Offset = uint32(number)
+		case 32<<3 | length:
+			t.Asked = shared(value, last.GetAsked())
 		case 160<<3 | length:
 			return d.prepared(value, t)
 		case 161<<3 | varint:

@@ -60,6 +60,9 @@ func (o *Overlay) Flushed(index uint64) bool {
 	defer o.mu.Unlock()
 	written := func(w overlaid) bool { return *w.at != 0 && *w.at <= index }
 	maps.DeleteFunc(o.writes, func(_ string, w overlaid) bool { return written(w) })
+	if len(o.writes) == 0 {
+		o.writes = nil // an empty map keeps its memory for as long as the actor is active
+	}
 	if o.cleared != nil && written(*o.cleared) {
 		o.cleared = nil
 	}
@@ -82,10 +85,10 @@ func (o *Overlay) between(bucket string, from, to []byte) ([]*messages.BucketWri
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var list []*messages.BucketWrite
+	prefix := bucket + "\x00"
 	for name, w := range o.writes {
-		rest, ok := strings.CutPrefix(name, bucket+"\x00")
-		if key := []byte(rest); ok && bytes.Compare(key, from) >= 0 && (len(to) == 0 || bytes.Compare(key, to) < 0) {
-			list = append(list, &messages.BucketWrite{Bucket: bucket, Key: key, Value: w.value, Deleted: w.gone})
+		if key, ok := strings.CutPrefix(name, prefix); ok && key >= string(from) && (len(to) == 0 || key < string(to)) {
+			list = append(list, &messages.BucketWrite{Bucket: bucket, Key: []byte(key), Value: w.value, Deleted: w.gone})
 		}
 	}
 	slices.SortFunc(list, func(a, b *messages.BucketWrite) int { return bytes.Compare(a.GetKey(), b.GetKey()) })

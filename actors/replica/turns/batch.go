@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -20,6 +21,8 @@ type Request struct {
 	Payload []byte
 	// Erase makes a deletion an erasure.
 	Erase bool
+	// DespiteDamage lets a deletion go ahead although some of the actor's relations can't be read.
+	DespiteDamage bool
 	// Fired is the timer that is due, Delivery the send that the turn handles; each is nil if the
 	// turn has another cause.
 	Fired    *messages.Fired
@@ -32,19 +35,25 @@ type Request struct {
 	// Task is the task whose result, failure or report the turn handles, and Failure its error.
 	Task    *actors.TaskInfo
 	Failure *messages.Rejection
+	// Earlier is nil until the handler has waited for answers.
+	Earlier *call.EarlierRuns
 }
 
 // Query reports whether the request is a query that needs no log entry. A query that an actor sent needs an
 // entry: its effect is the reply, which is sent exactly once.
 func (r *Request) Query() bool { return r.Method != nil && r.Method.Query && r.Delivery == nil }
 
-// NeedsState is false for the turns that run no handler: a deletion, a put or its comparison, and the
-// discarding of a timer. They are the way out for an actor that can't be activated.
+// NeedsState is false for the turns that run no handler: a deletion, a put or its comparison, the
+// discarding of a timer, and the upkeep of relations. They are the way out for an actor that can't be activated.
 func (r *Request) NeedsState() bool {
 	if r.Fired != nil {
-		return !r.Fired.GetGiveUp()
+		return !r.Fired.GetGiveUp() && r.Fired.GetName() != protocol.FailingTimer
 	}
-	return r.Method != nil && r.Method.Name != messages.MethodPut && r.Method.Name != messages.MethodCompare
+	return r.Method != nil && !r.puts() && !protocol.IsRelationMethod(r.Method.Name)
+}
+
+func (r *Request) puts() bool {
+	return r.Method != nil && (r.Method.Name == messages.MethodPut || r.Method.Name == messages.MethodCompare)
 }
 
 // From is the actor whose send the turn handles.

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -88,7 +89,7 @@ func (r *Runner) Run(b *Batch) {
 		}
 		r.cacheBytes = r.live.CacheBytes()
 		b.CacheBytes = r.cacheBytes
-		if len(t.Effects.Atomic) > 0 {
+		if len(t.Effects.Atomic) > 0 || (t.Err != nil && t.holdsOthers()) {
 			return
 		}
 		for _, c := range t.Effects.Timers {
@@ -105,12 +106,20 @@ func (r *Runner) Run(b *Batch) {
 	}
 }
 
+// holdsOthers reports whether a turn waits for answers, and later turns may have to stay behind it.
+func (t *Turn) holdsOthers() bool {
+	return (t.Delivery != nil || t.Fired != nil) && protocol.Unanswered(t.Err) != nil
+}
+
 // runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to the first
 // turn that needs no state. That turn runs on an empty state and ends the batch.
 func (r *Runner) runWithoutState(b *Batch, why error) {
 	b.NotActivated = true
 	for i := range b.Turns {
 		t := &b.Turns[i]
+		if !t.NeedsState() && t.Delivery != nil && i > 0 {
+			return // an earlier send of the same actor may have failed
+		}
 		if !t.NeedsState() {
 			why = r.activate(&Start{Stored: actors.Stored{Timers: b.Start.Stored.Timers, Withheld: true}, Buckets: b.Start.Buckets})
 		}
@@ -167,8 +176,12 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 			t.Panic = &Panic{Value: p, Stack: debug.Stack()}
 		}
 	}()
+	r.buckets.masks = t.puts()
 	if t.Method == nil && t.Fired == nil {
 		t.Err = r.live.Deletable()
+		if t.DespiteDamage && actors.CodeOf(t.Err) == actors.CodeUnavailable {
+			t.Err = nil
+		}
 		if t.Err == nil && t.Erase {
 			t.Effects = r.live.Erase()
 		} else if t.Err == nil {
@@ -182,7 +195,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		if t.Err != nil {
 			return
 		}
-		defer func() { run.Leave(!r.yielded) }()
+		defer func() { run.Leave(!r.yielded && protocol.Unanswered(t.Err) == nil) }()
 	}
 	in := actors.Input{
 		Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number,
@@ -197,7 +210,10 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	in.Task = t.Task
 	in.Failure = cmp.Or(t.Failure, t.Delivery.GetRejection())
 	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil || t.Atomic != nil}
-	r.buckets.masks = t.Fired == nil && !t.NeedsState()
+	r.host.Request.SendNumber = t.Delivery.GetSequence()
+	if e := t.Earlier; e != nil {
+		in.Answers, in.Seed = e.Answers, e.Seed
+	}
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()

@@ -257,7 +257,9 @@ func (ec *erasureCommand) withOtherPurges(ctx context.Context, nodes *nodeapi.Cl
 	all, err := ec.statusOf(ctx, nodes, 0)
 	s.Pending = all.Pending
 	for i := range s.Pending {
-		s.Pending[i].SendsSince = time.Time{} // those are the sends of other actors
+		if !s.Pending[i].TopicSends {
+			s.Pending[i].SendsSince = time.Time{} // those are the sends of other actors
+		}
 	}
 	return s, err
 }

@@ -113,23 +113,7 @@ func (h *history) text(p *term.Page, view *apitypes.HistoryView) {
 			changesText(p, &view.Turns[i])
 		}
 	default:
-		head := []string{"TIME", "METHOD", "BY", "RESULT", "DURATION", "VERSION"}
-		if p.Wide {
-			head = append(head, "ENTRY", "TERM", "REPLY")
-		}
-		transactions := slices.ContainsFunc(view.Turns, func(t apitypes.TurnView) bool { return t.Transaction != nil })
-		if transactions {
-			head = append(head, "TRANSACTION")
-		}
-		var rows [][]string
-		for i := range view.Turns {
-			row := turnRow(p, &view.Turns[i])
-			if transactions {
-				row = append(row, transactionCell(view.Turns[i].Transaction))
-			}
-			rows = append(rows, row)
-		}
-		p.Table(head, rows)
+		turnsTable(p, view)
 	}
 	if view.Next > 0 {
 		p.Linef("more turns: --before %d", view.Next)
@@ -140,6 +124,33 @@ func (h *history) text(p *term.Page, view *apitypes.HistoryView) {
 	if (h.diff || h.states || len(view.Turns) == 0) && !h.readsArchive() {
 		p.Linef("if the cluster archives its log, --since shows older turns and all states")
 	}
+}
+
+func turnsTable(p *term.Page, view *apitypes.HistoryView) {
+	head := []string{"TIME", "METHOD", "BY", "RESULT", "DURATION", "VERSION"}
+	if p.Wide {
+		head = append(head, "ENTRY", "TERM", "REPLY")
+	}
+	transactions := slices.ContainsFunc(view.Turns, func(t apitypes.TurnView) bool { return t.Transaction != nil })
+	if transactions {
+		head = append(head, "TRANSACTION")
+	}
+	interactions := slices.ContainsFunc(view.Turns, func(t apitypes.TurnView) bool { return t.Interactions != nil })
+	if interactions {
+		head = append(head, "INTERACTIONS")
+	}
+	var rows [][]string
+	for i := range view.Turns {
+		row := turnRow(p, &view.Turns[i])
+		if transactions {
+			row = append(row, transactionCell(view.Turns[i].Transaction))
+		}
+		if interactions {
+			row = append(row, term.Printable(strings.Join(view.Turns[i].Interactions, ", ")))
+		}
+		rows = append(rows, row)
+	}
+	p.Table(head, rows)
 }
 
 // changesText adds a turn with its changes and its state.
@@ -154,6 +165,9 @@ func changesText(p *term.Page, t *apitypes.TurnView) {
 	p.Data(head)
 	if t.Transaction != nil {
 		p.Data("  transaction " + transactionCell(t.Transaction))
+	}
+	for _, text := range t.Interactions {
+		p.Data("  " + term.Printable(text))
 	}
 	for _, c := range t.Changes {
 		line := strings.TrimSpace(c.Action + " " + p.Paint(term.Red, c.Before) + p.Paint(term.Green, c.After))

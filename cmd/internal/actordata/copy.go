@@ -182,7 +182,7 @@ func (c *KindCopy) addRow(p *partition, row *messages.Row) error {
 	case *messages.Send:
 		c.totals.Sends++
 	case nil:
-		if parsed.Sort != "bucket" {
+		if parsed.Sort != "bucket" || protocol.IsRelationBucket(parsed.Name) {
 			return nil
 		}
 		if parsed.Key != p.counted {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -45,7 +46,7 @@ func (s *Snapshot) apply(t *messages.Turn) error {
 		}
 		s.Exists, s.Version, s.State = true, row.BehaviorVersion, row.State
 	}
-	for _, w := range t.GetBuckets() {
+	for _, w := range protocol.DataWrites(t) {
 		if s.writes == nil {
 			s.writes = map[string]*Entry{}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -49,13 +50,13 @@ func NewTurnSorter(kind string) (*TurnSorter, error) {
 func (s *TurnSorter) Close() { s.runs.Close() }
 
 // Changes reports whether a turn wrote the state or the buckets of its actor, or deleted it.
-func Changes(t *messages.Turn) bool { return t.GetState() != nil || len(t.GetBuckets()) > 0 }
+func Changes(t *messages.Turn) bool { return t.GetState() != nil || len(protocol.DataWrites(t)) > 0 }
 
 // trimmed returns what a repair needs of a turn.
 func trimmed(t *messages.Turn) *messages.Turn {
 	kept := &messages.Turn{
 		Key: t.GetKey(), Method: t.GetMethod(), BehaviorVersion: t.GetBehaviorVersion(),
-		State: t.GetState(), Buckets: t.GetBuckets(), Erasure: t.GetErasure(),
+		State: t.GetState(), Buckets: protocol.DataWrites(t), Erasure: t.GetErasure(),
 	}
 	if t.GetMethod() == messages.MethodPut {
 		kept.Reply = t.GetReply()

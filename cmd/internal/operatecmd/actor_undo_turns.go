@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -132,7 +133,7 @@ type selectedTurns struct {
 	// changed has the methods whose turns changed an actor, with true if one of these turns is selected.
 	changed map[string]bool
 	// These count the other effects of the selected turns.
-	sends, tasks, cancellations, events, timers int
+	sends, tasks, cancellations, events, timers, relations int
 	// receivers has the kinds and methods of the sends.
 	receivers map[string]bool
 	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
@@ -149,10 +150,11 @@ func (f *selectedTurns) close() {
 }
 
 func (f *selectedTurns) effectsText() string {
+	names := []string{"send", "task", "task cancellation", "event", "timer change", "topic or watch change"}
 	var list []string
-	for i, n := range []int{f.sends, f.tasks, f.cancellations, f.events, f.timers} {
+	for i, n := range []int{f.sends, f.tasks, f.cancellations, f.events, f.timers, f.relations} {
 		if n > 0 {
-			list = append(list, english.Count(n, []string{"send", "task", "task cancellation", "event", "timer change"}[i]))
+			list = append(list, english.Count(n, names[i]))
 		}
 	}
 	return strings.Join(list, ", ")
@@ -327,15 +329,20 @@ func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transa
 }
 
 func (f *selectedTurns) countEffects(t *messages.Turn) {
-	f.sends += len(t.GetSends())
+	f.relations += len(turnview.RelationChanges(t))
 	f.tasks += len(t.GetWorks())
 	f.cancellations += len(t.GetCanceledTasks()) + len(t.GetStoppedTasks())
 	f.events += len(t.GetEvents())
 	for _, send := range t.GetSends() {
+		ofSubscriber := send.GetKind() == protocol.TopicKind && send.GetMethod() != protocol.TopicPublish
+		if ofSubscriber || protocol.IsRelationMethod(send.GetMethod()) {
+			continue
+		}
+		f.sends++
 		f.receivers[send.GetKind()+" "+send.GetMethod()] = true
 	}
 	for _, c := range t.GetTimers() {
-		if c.GetName() != protocol.ExpiryTimer {
+		if !protocol.IsOwnTimer(c) {
 			f.timers++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Buckets reads the buckets of one actor. It implements actors.Buckets. An error of a read also ends
@@ -19,7 +20,7 @@ type Buckets struct {
 // Empty reports whether the actor has no entries.
 func (b Buckets) Empty() bool { return b.prefix == nil }
 
-// Each visits the entries of all buckets in order, until visit returns false.
+// Each visits the entries of the user's buckets in order, until visit returns false.
 func (b Buckets) Each(visit func(bucket string, key, value []byte) bool) error {
 	var bucket string
 	return b.scan(b.prefix, rows.PrefixEnd(b.prefix), false, func(key, value []byte) bool {
@@ -27,7 +28,7 @@ func (b Buckets) Each(visit func(bucket string, key, value []byte) bool) error {
 		if string(name) != bucket {
 			bucket = string(name)
 		}
-		return visit(bucket, key, value)
+		return !protocol.IsRelationBucket(bucket) && visit(bucket, key, value)
 	})
 }
 

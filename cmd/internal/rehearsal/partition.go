@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,7 +84,7 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 	if err != nil {
 		return err
 	}
-	if parsed.Kind == actors.SystemKind {
+	if parsed.Kind == actors.SystemKind || parsed.Kind == protocol.TopicKind {
 		return nil
 	}
 	switch value := parsed.Value.(type) {

@@ -85,6 +85,7 @@ func (r *Rehearsal) dataChecks() []Check {
 	return []Check{
 		{Actor: r.checkActivation},
 		{Actor: func(a *Actor) { r.checkTimers(a, a.Timers) }},
+		{Actor: r.checkRelations},
 		{Actor: func(a *Actor) { r.checkTasks(a, a.Tasks) }},
 		{Actor: r.checkPrepared},
 		{Send: r.checkSend},

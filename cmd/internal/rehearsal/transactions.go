@@ -17,7 +17,9 @@ func (r *Rehearsal) checkPrepared(a *Actor) {
 		return
 	}
 	for _, s := range a.Prepared.GetSends() {
-		r.showSend(s)
+		if !actors.ReservedKind(s.GetKind()) {
+			r.showSend(s)
+		}
 	}
 	for _, s := range t.GetSends() {
 		if !actors.ReservedKind(s.GetKind()) {

@@ -107,7 +107,7 @@ func (r *Rehearsal) checkTimers(a *Actor, timers []*messages.TimerChange) {
 		return
 	}
 	for _, c := range timers {
-		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsExpiry(c) {
+		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsOwnTimer(c) {
 			continue
 		}
 		r.tally.of(a.ID.Kind).timers.Add(1)
@@ -129,6 +129,23 @@ func (r *Rehearsal) checkTimers(a *Actor, timers []*messages.TimerChange) {
 			}.existingIf(true), detail())
 		}
 	}
+}
+
+// checkRelations checks the commands that take an actor's messages from topics, and its notices.
+func (r *Rehearsal) checkRelations(a *Actor) {
+	if !a.served() {
+		return
+	}
+	check := func(bucket string, c storedCall) {
+		c.kind, c.forResult = a.ID.Kind, true
+		_ = a.Buckets.Scan(bucket, nil, nil, false, func(key, value []byte) bool { // a failed read ends the rehearsal
+			c.method = decodeAgain(value, &messages.Relation{}).GetMethod()
+			r.checkCall(c, func(p Problem, _ error) { a.Report(p, c.check+" "+string(key)) })
+			return true
+		})
+	}
+	check(protocol.TopicsBucket, storedCall{check: "topic", user: "topics call"})
+	check(protocol.WatchedBucket, storedCall{check: "watch", user: "watches call", result: (&actors.Notice{}).ProtoReflect().Type()})
 }
 
 // checkTasks checks an actor's unfinished tasks, and the commands that take their outcomes.
@@ -206,7 +223,7 @@ func (r *Rehearsal) checkSend(s *messages.Send) {
 	atSender := func(p Problem, err error) {
 		r.Report(p, from.Key, withError(fmt.Sprintf("%s to %s", s.GetMethod(), to), err))
 	}
-	if c := s.GetIfRejected(); c != nil {
+	if c := s.GetIfRejected(); c != nil && from.Kind != protocol.TopicKind {
 		r.checkCall(storedCall{
 			check: "send", kind: from.Kind, method: c.GetMethod(),
 			user: "the IfRejected of undelivered sends calls", payload: c.GetPayload(),

@@ -94,7 +94,7 @@ func advanced(before *messages.Erasures, time int64, index uint64) *messages.Era
 func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, index uint64) *messages.Erasures {
 	next := advanced(before, time, index)
 	for _, s := range e.GetSends() {
-		merged := &messages.ErasedSend{Partition: s.GetPartition(), Sequence: s.GetSequence(), Since: time}
+		merged := &messages.ErasedSend{Partition: s.GetPartition(), Sequence: s.GetSequence(), Since: time, OfTopics: s.GetOfTopics()}
 		i := slices.IndexFunc(next.Sends, func(o *messages.ErasedSend) bool { return o.GetPartition() == s.GetPartition() })
 		if i < 0 {
 			next.Sends = append(next.Sends, merged)
@@ -102,6 +102,7 @@ func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, in
 		}
 		merged.Sequence = max(s.GetSequence(), next.Sends[i].GetSequence())
 		merged.Since = next.Sends[i].GetSince()
+		merged.OfTopics = s.GetOfTopics() || next.Sends[i].GetOfTopics()
 		next.Sends[i] = merged
 	}
 	return next

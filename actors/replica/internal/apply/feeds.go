@@ -93,13 +93,14 @@ func (c *changes) feedTurn(id actors.ActorID, t *messages.Turn, time int64, inde
 			continue
 		}
 		c.group.fed = true
+		writes := protocol.DataWrites(t)
 		if t.State != nil {
-			c.feedState(b, t, c.states[id], &messages.Change{Key: id.Key, Time: time, Index: index, Continued: len(t.Buckets) > 0})
+			c.feedState(b, t, c.states[id], &messages.Change{Key: id.Key, Time: time, Index: index, Continued: len(writes) > 0})
 		}
-		for i, w := range t.GetBuckets() {
+		for i, w := range writes {
 			change := &messages.Change{
 				Key: id.Key, Type: messages.ChangeType_CHANGE_TYPE_ENTRY, Bucket: w.GetBucket(), Entry: w.GetKey(), Value: w.GetValue(),
-				Time: time, Index: index, Continued: i+1 < len(t.Buckets),
+				Time: time, Index: index, Continued: i+1 < len(writes),
 			}
 			if w.GetDeleted() {
 				change.Type = messages.ChangeType_CHANGE_TYPE_ENTRY_DELETED

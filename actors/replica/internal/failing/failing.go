@@ -33,6 +33,8 @@ type List struct {
 	retries retries
 	// operations wait for the results of their retries and discards.
 	operations []*operation
+	// OnFailure, if set, learns of each failed attempt.
+	OnFailure func(*Record)
 }
 
 // NewList returns an empty list.
@@ -50,6 +52,8 @@ type Record struct {
 	RetryNow func()
 	// Behind returns the later sends that wait for this send; nil for timers and tasks.
 	Behind func() []*Record
+	// DiscardsBehind is set if an operator has discarded those too.
+	DiscardsBehind bool
 
 	offset uint32
 	// discard makes the next attempt after a failure end the work without a handler.
@@ -80,6 +84,9 @@ func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number 
 
 // Discarding reports whether the next attempt ends the work without a handler.
 func (r *Record) Discarding() bool { return r != nil && r.discard && r.Work.GetAttempts() > 0 }
+
+// Discard makes the next attempt after a failure end the work without a handler.
+func (r *Record) Discard() { r.discard = true }
 
 // Hurry ends the pause before the next attempt.
 func (r *Record) Hurry() {
@@ -146,6 +153,9 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 				"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
 		}
 	}
+	if l.OnFailure != nil {
+		l.OnFailure(r)
+	}
 	if !r.discard {
 		l.report(r, func(result *messages.FailingList) { result.Failed++ })
 	}
@@ -190,6 +200,9 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 		l.report(r, func(result *messages.FailingList) { result.Succeeded++ })
 	}
 }
+
+// Has reports whether the work of a record still fails.
+func (l *List) Has(r *Record) bool { return l.byID[r.offset][r.Work.GetId()] == r }
 
 // Forget unlists work that returns to its row without having ended. r may be nil.
 func (l *List) Forget(r *Record) {

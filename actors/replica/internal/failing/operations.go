@@ -85,6 +85,7 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 		if len(ask.GetIds()) > 0 {
 			op.result.Found = append(op.result.Found, r.Work.GetId())
 		} else if discard && r.Behind != nil {
+			r.DiscardsBehind = true
 			all = append(all, r.Behind()...)
 		}
 		for _, r := range all {

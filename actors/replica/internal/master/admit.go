@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -63,10 +64,10 @@ func (m *Master) noteBlocked() {
 	}
 }
 
-// Pending is the number of unanswered requests, without those that wait for a transaction. Its decision may
+// Pending is the number of unanswered requests, without those that wait for a transaction or for answers. These may
 // need this group to serve again.
 func (m *Master) Pending() int {
-	if waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests(); waiting > 0 {
+	if waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests() + m.asks.waitingRequests(); waiting > 0 {
 		return m.ledger.pending - waiting - len(m.dedup.outcomes)
 	}
 	return m.ledger.pending
@@ -93,7 +94,7 @@ func (m *Master) admitTurn(t *turn) {
 		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
 	}
 	if d := t.Delivery; d.GetGiveUp() != "" {
-		m.endSend(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
+		m.endSend(id, t, rejectionOfGivenUp(d))
 		return
 	}
 	if why := t.Atomic.GetGiveUp(); why != nil {
@@ -102,6 +103,10 @@ func (m *Master) admitTurn(t *turn) {
 	}
 	if t.Delivery != nil && apply.ErasesRejections(id.Kind, c.GetMethod()) {
 		m.eraseRejections(t)
+		return
+	}
+	if t.Delivery != nil && id.Kind == actors.SubscriptionKind && c.GetMethod() == protocol.EraseFromTopicsMethod {
+		m.eraseFromTopics(t)
 		return
 	}
 	b, method, problem := m.env.Method(c)
@@ -145,6 +150,7 @@ func (m *Master) admitTurn(t *turn) {
 		return
 	}
 	if problem := m.runner.quarantined(id, t); problem != nil {
+		m.verdicts.turnFailed(t, problem.GetMessage(), false)
 		m.reads.answerError(t, problem)
 		return
 	}
@@ -223,8 +229,8 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	if problem := m.refuseForMemory(t); problem != nil {
 		return problem
 	}
-	if t.Atomic != nil {
-		// The requests and sends that reach a limit may wait for this transaction. Its first actor has admitted it.
+	if t.Atomic != nil || t.req.Call.GetCause().GetAsked() {
+		// The requests and sends that reach a limit may wait for this one. Another actor has admitted its command.
 		return nil
 	}
 	pending := *m.ledger.counterOf(t.req)
@@ -237,6 +243,8 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 			Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later",
 				t.pt.Number, pending-1),
 		}
+	case id.Kind == protocol.TopicKind && t.Name() == protocol.TopicContinue && m.outbox.CongestedBy(id):
+		return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the topic's earlier sends go first"}
 	case !t.Query() && t.Delivery == nil && m.outbox.Waiting(id) >= m.env.Cfg.Limits.SendsWaiting:
 		m.env.Reached("an actor had too many pending sends")
 		// Sends from other actors are still accepted: otherwise two actors that wait for
@@ -248,6 +256,14 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		}
 	}
 	return nil
+}
+
+func rejectionOfGivenUp(d *messages.Delivery) *messages.Rejection {
+	discarded := d.GetGiveUp() == failing.Discarded || d.GetGiveUp() == protocol.DiscardedWithLag
+	if d.GetFromKind() == protocol.TopicKind && !discarded {
+		return &messages.Rejection{Code: protocol.TakenBack, Message: "the topic sends the message again, after: " + d.GetGiveUp()}
+	}
+	return &messages.Rejection{Code: "failed", Message: d.GetGiveUp()}
 }
 
 // endSend ends a send that its sender has given up, unless it has an answer.

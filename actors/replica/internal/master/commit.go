@@ -4,6 +4,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -175,6 +176,9 @@ func (m *Master) startEffects(b *batch) {
 	for _, t := range b.entry.GetTurns() {
 		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
 			m.outbox.Committed(t, b.index)
+		}
+		if t.GetKind() == protocol.TopicKind && t.GetMethod() == protocol.TopicUnsubscribe {
+			m.outbox.Unsubscribed(t)
 		}
 		m.firing.queue.Committed(t)
 		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t, b.index)

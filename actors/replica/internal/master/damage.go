@@ -3,7 +3,6 @@ package master
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
@@ -52,13 +51,9 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 	if replaceable {
 		err = rn.loadTimers(a)
 	}
-	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		refused := !replaceable || err != nil || t.NeedsState()
-		if refused {
-			rn.reads.answerError(t, rn.env.ErrorReply(t.req.Call, rows.ReadError(cause)))
-		}
-		return refused
-	})
+	for _, t := range a.takeRefused(func(t *turn) bool { return !replaceable || err != nil || t.NeedsState() }) {
+		rn.reads.answerError(t, rn.env.ErrorReply(t.req.Call, rows.ReadError(cause)))
+	}
 	if len(a.queue) == 0 {
 		return
 	}

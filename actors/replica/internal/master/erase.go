@@ -29,6 +29,7 @@ func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 		}
 	}
 	e.Sends = append(e.Sends, rc.sendsToEraseRejections(a)...)
+	e.Sends = append(e.Sends, rc.sendsToEraseFromTopics(a)...)
 	// Events are erased up to an entry, so the events of the actor's next turn need a later entry.
 	b := rc.pipeline.open
 	b.seal(a.ID)
@@ -50,8 +51,11 @@ func (rc *recorder) toOtherPartitions(s *messages.Send) (sends []*messages.Send)
 }
 
 // erasedSender returns the name under which an erasure waits for the sends of an actor. All workers of maps in a
-// partition share one, because the sends with their results outlive them.
+// partition share one, because the sends with their results outlive them. So do all topics.
 func (m *Master) erasedSender(id actors.ActorID) actors.ActorID {
+	if id.Kind == protocol.TopicKind {
+		return allTopics(m.env.Cfg.PartitionOf(id.Kind, id.Key))
+	}
 	if protocol.IsMapWorker(id.Key) {
 		id.Key = protocol.MapWorkerKey(protocol.PastMaps, uint32(m.env.Cfg.PartitionOf(id.Kind, id.Key)))
 	}
@@ -86,7 +90,9 @@ func (m *Master) completeErasures(b *batch) {
 		}
 		to := newest[m.erasedSender(actorOf(t))]
 		for _, p := range slices.Sorted(maps.Keys(to)) {
-			t.Erasure.Sends = append(t.Erasure.Sends, &messages.ErasedSend{Partition: p, Sequence: to[p]})
+			t.Erasure.Sends = append(t.Erasure.Sends, &messages.ErasedSend{
+				Partition: p, Sequence: to[p], OfTopics: t.GetKind() == actors.SubscriptionKind,
+			})
 		}
 		for _, s := range t.GetSends() {
 			if s.GetKind() == actors.SubscriptionKind {

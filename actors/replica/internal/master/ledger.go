@@ -81,8 +81,15 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
-	l.addLarge(-largeBytes(req))
+	l.addLarge(-largeBytes(req) - req.AskBytes)
+	req.AskBytes = 0
 	*l.counterOf(req)--
+}
+
+// addAskBytes counts more memory for a pending request.
+func (l *ledger) addAskBytes(req *call.Request, bytes int) {
+	req.AskBytes += bytes
+	l.addLarge(bytes)
 }
 
 // addLarge changes the size of the large pending requests.

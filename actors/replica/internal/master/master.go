@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -117,11 +118,23 @@ type Result interface{ Deliver() }
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
 	m.transactions.advance()
+	m.asks.advance()
+	m.passReceipts()
 	m.advanceTasks()
 	m.admitEventReads()
 	m.liveQueries.Work()
 	m.runner.readStates()
 	m.Propose()
+}
+
+// passReceipts starts the turns in which topics learn of their delivered messages.
+func (m *Master) passReceipts() {
+	if !m.mode.Allows(shared.ActivityBackground) {
+		return
+	}
+	m.outbox.PassReceipts(func(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
+		m.runner.enqueueOwn(actors.ActorID{Kind: protocol.TopicKind, Key: topic}, protocol.TopicReceipts, request, done)
+	})
 }
 
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.
@@ -131,6 +144,7 @@ func (m *Master) Tick() {
 	m.transactions.ticked()
 	m.gates.ticked()
 	m.crowds.ticked()
+	m.asks.ticked()
 	m.contention.ticked()
 	m.reads.ticked()
 	m.tasks.Tick()
@@ -156,6 +170,7 @@ func (m *Master) StartWork() {
 	}
 	m.kinds.newer.ticked()
 	m.outbox.Tick()
+	m.passReceipts()
 	if len(m.pipeline.queue) == 0 {
 		for i := range m.state.Count() {
 			m.recorder.indexes[i].ticked()
@@ -163,6 +178,7 @@ func (m *Master) StartWork() {
 	}
 	m.firing.ticked(m.clock.Now())
 	m.failing.Retry()
+	m.verdicts.ticked()
 	m.firing.fireReady()
 	m.active.passivateExpired()
 }

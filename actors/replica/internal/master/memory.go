@@ -92,6 +92,10 @@ const (
 	requestsShare, requestBytesMin = 4, 32 << 20
 )
 
+func requestBytesMax(env *shared.Env) int {
+	return max(requestsShare*env.Cfg.Limits.UnwrittenBytes, requestBytesMin)
+}
+
 // largeBytes is what a request adds to shared.Totals.LargeRequests. Limits.QueuedRequests bounds the small ones.
 func largeBytes(req *call.Request) int {
 	if n := len(req.Call.GetPayload()); n >= largeRequest {
@@ -147,7 +151,7 @@ func (m *Master) refuseForMemory(t *turn) *messages.Reply {
 	if len(t.Payload) < largeRequest {
 		return nil
 	}
-	limit := max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin)
+	limit := requestBytesMax(m.env)
 	if t.Atomic != nil {
 		limit += limit / 2 // the requests that fill the limit may wait for this transaction
 	}

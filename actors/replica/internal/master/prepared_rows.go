@@ -20,7 +20,7 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
 		Reply: done.Reply, Buckets: done.Buckets, Sends: done.Sends, Timers: done.Timers, Events: done.Events, Works: done.Works,
-		Cause: c.GetCause(), Caller: c.GetCaller(), DurationUs: t.tookMicroseconds(),
+		Cause: c.GetCause(), Caller: c.GetCaller(), DurationUs: t.tookMicroseconds(), Asked: t.asked(),
 	}
 	if t.session != nil {
 		e.Request = c.GetRequest()
@@ -58,7 +58,7 @@ func preparedBytes(row *messages.PreparedTurn) int {
 		return proto.Size(row) // which is too slow for the simplest transactions
 	}
 	s := row.GetSends()[0]
-	return 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + turnOverhead +
+	return 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + len(e.GetAsked()) + turnOverhead +
 		len(s.GetKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead
 }
 
@@ -99,6 +99,7 @@ func (l *ledger) startPrepared(stored apply.Prepared) *turn {
 	t.canonical = cmp.Or(e.GetContent(), e.GetDigest())
 	t.began = stored.GetBegan()
 	t.logged = true
+	t.askedBefore = e.GetAsked()
 	t.Fired = e.GetCause().GetFired()
 	t.took = time.Duration(e.GetDurationUs()) * time.Microsecond
 	return t

@@ -56,7 +56,8 @@ func ordinary(t *messages.Turn) bool {
 	}
 	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&
 		(t.Request == nil || len(t.Request.ProtoReflect().GetUnknown()) == 0) &&
-		utf8.ValidString(t.Kind) && utf8.ValidString(t.Key) && utf8.ValidString(t.Method) && utf8.ValidString(t.Caller)
+		utf8.ValidString(t.Kind) && utf8.ValidString(t.Key) && utf8.ValidString(t.Method) && utf8.ValidString(t.Caller) &&
+		(t.Asked == "" || utf8.ValidString(t.Asked))
 }
 
 // appendTurn appends an ordinary turn with its length.
@@ -87,7 +88,8 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	b = appendNumber(b, 28, t.Content)
 	b = appendNumber(b, 29, uint64(t.DurationUs))
 	b = appendBytes(b, 30, t.Caller)
-	return size.fill(appendNumber(b, 31, uint64(t.Offset)))
+	b = appendNumber(b, 31, uint64(t.Offset))
+	return size.fill(appendBytes(b, 32, t.Asked))
 }
 
 // length is the space for a message's length, from one offset to another.

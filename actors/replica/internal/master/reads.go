@@ -114,8 +114,12 @@ func (rs *reads) arriveQuestion(req *call.Request, ask func()) *read {
 
 // holdReply keeps the reply of a query that ran until it is safe to send.
 func (rs *reads) holdReply(rd *read, g gatedReply) {
-	rd.saw = rs.pipeline.newest[rs.ledger.partOf(g.req).Offset]
-	rd.executed, rd.gated = true, g
+	rs.holdUntil(rs.pipeline.newest[rs.ledger.partOf(g.req).Offset], rd, g)
+}
+
+// holdUntil is holdReply for a query that has seen no later batch than saw, which may be nil.
+func (rs *reads) holdUntil(saw *batch, rd *read, g gatedReply) {
+	rd.executed, rd.gated, rd.saw = true, g, saw
 	if rd.saw != nil {
 		rd.saw.urgent = true
 	}

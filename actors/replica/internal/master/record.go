@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,6 +34,7 @@ type recorder struct {
 	sets     *timers.Sets
 	outbox   *outbox.Outbox
 	tasks    *tasks.Table
+	verdicts *verdicts
 	// indexes is indexed by the partition's offset.
 	indexes []indexes
 	// warnAt is the tick from which a large state is logged again.
@@ -59,11 +61,14 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	a.readLocks = nil // only an expiry gets here in spite of them
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
-		Reply: done.Reply, Rejection: done.Rejection,
+		Reply: done.Reply, Rejection: done.Rejection, Asked: t.asked(),
+	}
+	if len(rc.verdicts.actors) > 0 {
+		rc.verdicts.recorded(a, t, done)
 	}
 	rc.indexes[a.pt.Offset].record(a, done)
 	before := a.state
-	size := rc.recordState(a, done, e)
+	size := rc.recordState(a, done, e) + len(e.GetAsked())
 	if !done.Deleted {
 		size += rc.recordBuckets(a, done, e)
 	}
@@ -78,6 +83,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		a.setTimers(rc.sets.Change(a.pt, a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index))
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
+	rc.noteTopics(a, done.Sends)
 	if done.Erased {
 		rc.recordErasure(a, e)
 	}
@@ -95,6 +101,11 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	if s := done.Spans; s != nil {
 		rc.pipeline.open.spans = append(rc.pipeline.open.spans, s.Finished...)
 		t.untracedTimers = s.UntracedTimers
+	}
+	if a.ID.Kind == protocol.TopicKind && e.GetMethod() == protocol.TopicErase {
+		erasure := rc.erasureOfTopics(a.pt, nil, nil)
+		erasure.Offset = a.pt.Offset
+		rc.pipeline.addTurn(erasure)
 	}
 	rc.appendTurn(t, e, reply, size, done)
 }
@@ -181,13 +192,16 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		rc.noteRejection(t)
 	}
 	t.visit.leave()
+	if t.Delivery != nil {
+		rc.verdicts.sendEnded(t)
+	}
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
 			_ = rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64) // only deliveries can fail
 		}
 	}
-	if t.req.Span != nil {
+	if t.req.Span != nil && e.GetKind() != protocol.TopicKind { // each message of a topic has its own trace
 		size += rc.traceEffects(t, e)
 	}
 	if len(e.GetWorks())+len(done.Canceled)+len(done.Stopped) > 0 || e.GetCause().GetWork() != nil {

@@ -5,9 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -40,6 +43,8 @@ type runner struct {
 	transactions *transactions
 	crowds       *crowds
 	contention   *contention
+	asks         *asks
+	verdicts     *verdicts
 	// readLocked lists the actors that have had a read lock since the last tick.
 	readLocked []*activation
 
@@ -79,6 +84,21 @@ func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	rn.start(a)
 }
 
+// enqueueOwn queues a command of the master itself, at an actor whose kind the node has. Nothing repeats it.
+func (rn *runner) enqueueOwn(id actors.ActorID, method string, request proto.Message, done func(*messages.Reply)) {
+	req := &call.Request{
+		Partition: rn.env.Cfg.PartitionOf(id.Kind, id.Key), Done: done,
+		Call: &messages.Call{Kind: id.Kind, Key: id.Key, Method: method, Payload: encode(request)},
+	}
+	rn.ledger.started(req)
+	t := rn.ledger.newTurn(req)
+	b := rn.env.Cfg.Behaviors[id.Kind]
+	t.Method, _ = b.Method(method)
+	rn.enqueue(t, id, b)
+}
+
+func encode(m proto.Message) []byte { return rows.PutMessage(nil, m).Value }
+
 // batchTurnsMax limits the turns of a batch, because a slow actor returns most of them unrun.
 const batchTurnsMax = 256
 
@@ -86,6 +106,9 @@ const batchTurnsMax = 256
 func (rn *runner) start(a *activation) {
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
 		return
+	}
+	if len(rn.asks.sequences) > 0 {
+		rn.asks.divert(a)
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
 		rn.refuseBackingOff(a, left)
@@ -183,14 +206,24 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 	a.warm = true
 	rn.active.weigh(a)
 	if run.Start.Unreadable {
-		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-			refused := t.NeedsState()
-			if refused {
-				rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
-			}
-			return refused
-		})
+		for _, t := range a.takeRefused((*turn).NeedsState) {
+			rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
+		}
 	}
+}
+
+// takeRefused removes some turns from the queue, and the sends that would otherwise overtake them.
+func (a *activation) takeRefused(refuses func(*turn) bool) (refused []*turn) {
+	senders := map[actors.ActorID]bool{}
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		if !senders[t.From()] && !refuses(t) {
+			return false
+		}
+		senders[t.From()] = t.Delivery != nil
+		refused = append(refused, t)
+		return true
+	})
+	return refused
 }
 
 // resolveTimers looks up the methods of the timers in a batch. Timers that are no longer
@@ -220,6 +253,9 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 		}
 		t.Method = method
 		t.Payload = timer.GetPayload()
+		if change.GetName() == protocol.FailingTimer {
+			t.Payload = rn.verdicts.review(a.ID, t.Payload)
+		}
 		if trace := change.GetTrace(); trace != nil && t.req.Span == nil {
 			t.req.Call.Method = timer.GetMethod()
 			t.req.Call.Trace = trace
@@ -280,7 +316,7 @@ func (rn *runner) finished(run *turnRun) {
 			failed = append(failed, t)
 		default:
 			rn.takeResult(run, i)
-			if done.Err != nil {
+			if done.Err != nil && protocol.Unanswered(done.Err) == nil {
 				failed = append(failed, t)
 			}
 		}
@@ -309,10 +345,28 @@ func (rn *runner) finished(run *turnRun) {
 func (rn *runner) takeResult(run *turnRun, i int) {
 	t, done := run.requests[i], &run.Turns[i]
 	t.slow = run.OnWorker
+	if done.Err != nil && rn.runsAgain(run, i) {
+		return
+	}
 	rn.recordResult(run.act, t, done)
 	if !t.Query() && done.Err == nil && rn.env.Planted("turns-repeated") {
 		rn.recorder.record(run.act, t, &done.Effects, &messages.Reply{})
 	}
+}
+
+// runsAgain handles the errors that another run of the turn can overcome, and reports whether the turn has one.
+func (rn *runner) runsAgain(run *turnRun, i int) bool {
+	a, t, err := run.act, run.requests[i], run.Turns[i].Err
+	if missing := protocol.Unanswered(err); missing != nil {
+		rn.asks.wait(a, t, missing, run.Seed+uint64(i))
+		return true
+	}
+	if t.req.Call.GetDelete() && !t.DespiteDamage && rn.env.Unrepaired(err) {
+		t.DespiteDamage = true
+		a.queue = append(a.queue, t)
+		return true
+	}
+	return false
 }
 
 // requeue puts turns that did not run back at the head of the queue.
@@ -361,10 +415,13 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		if lock := t.readLock(); lock != nil && done.Err == nil {
 			reply.Lock = rn.addReadLock(a, lock)
 		}
-		if t.req.Evaluation {
-			rn.reads.holdValue(t.read, gatedReply{t.req, reply}, a.ID, a.changed)
-		} else {
-			rn.reads.holdReply(t.read, gatedReply{t.req, reply})
+		switch g := (gatedReply{t.req, reply}); {
+		case t.req.Evaluation:
+			rn.reads.holdValue(t.read, g, a.ID, a.changed)
+		case t.req.Call.GetCause().GetAsked(): // the partition's other turns may wait for the asker, to share its round
+			rn.reads.holdUntil(a.changed, t.read, g)
+		default:
+			rn.reads.holdReply(t.read, g)
 		}
 		return
 	}
@@ -391,6 +448,9 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 // answerFailure answers a turn whose handler returned an error. An uncommitted state may have
 // caused the failure, so the answer waits for its commit.
 func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
+	if held := reply.GetHold() != 0; held || (t.Delivery != nil && failing.Fails(reply)) {
+		rn.verdicts.turnFailed(t, reply.GetMessage(), held)
+	}
 	if t.req.Call.GetCause() == nil {
 		rn.reads.answerError(t, reply)
 		return
@@ -438,7 +498,7 @@ func (rn *runner) returnSendsOf(a *activation, from actors.ActorID) {
 // so that nodes can be added.
 func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
 	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil ||
-		actors.ReservedKind(id.Kind) {
+		(actors.ReservedKind(id.Kind) && id.Kind != protocol.TopicKind) {
 		return nil
 	}
 	why := rn.log.NoSpace()

@@ -11,7 +11,7 @@ import (
 )
 
 // speculation holds the parts of a master that may depend on uncommitted turns. Each part uses only the parts
-// declared before it, except that the runner also calls the transactions and the crowds.
+// declared before it, except that the runner also calls the parts of the second block.
 type speculation struct {
 	pipeline *pipeline
 	sessions *sessions
@@ -27,6 +27,8 @@ type speculation struct {
 
 	transactions *transactions
 	crowds       *crowds
+	asks         *asks
+	verdicts     *verdicts
 
 	eventReads eventReads
 }
@@ -70,6 +72,12 @@ func (m *Master) speculate() {
 	}
 	s.crowds = &crowds{env: env, ledger: ledger, runner: s.runner}
 	s.runner.transactions, s.runner.crowds = s.transactions, s.crowds
+	s.asks = &asks{env: env, ledger: ledger, runner: s.runner, sequences: map[sequence]*askWait{}}
+	s.verdicts = &verdicts{
+		env: env, failing: s.failing, runner: s.runner, since: env.Tick, actors: map[actors.ActorID]*evidence{},
+	}
+	s.runner.asks, s.runner.verdicts, s.recorder.verdicts = s.asks, s.verdicts, s.verdicts
+	s.failing.OnFailure = s.verdicts.workFailed
 	s.eventReads = eventReads{quota: env.NewQuota()}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
@@ -90,6 +98,7 @@ func (m *Master) reset() {
 	m.active.dropAll()
 	m.transactions.drop()
 	m.crowds.drop()
+	m.asks.drop()
 	m.gates.drop()
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER

@@ -70,6 +70,8 @@ type transactionPart struct {
 	sender *preparedTurn
 	// visit is set once the turn was sent to a gate.
 	visit *visit
+	// askedBefore is messages.Turn.asked of a turn that an earlier master has prepared.
+	askedBefore string
 	// conflicts counts the attempts that have lost a conflict.
 	conflicts uint32
 	// logged is set once the log may have the turn, so only its decision shows that it did not run. needsLog is set once

@@ -17,6 +17,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	limits := &rn.env.Cfg.Limits
 	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
+	rn.verdicts.turnFailed(t, reason, false)
 	if !t.Query() && t.req.Call.GetCause() == nil { // a cause is counted where it comes from
 		rn.failures.AddRequest(rn.env.Tick, a.ID, digestOf(t.req.Call))
 	}
@@ -75,12 +76,9 @@ func (rn *runner) abortTurn(a *activation) {
 }
 
 // refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
-// except those that run no handler.
+// except those that run no handler, and those of its watchers.
 func (rn *runner) refuseBackingOff(a *activation, left uint64) {
-	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !t.NeedsState() {
-			return false
-		}
+	for _, t := range a.takeRefused(func(t *turn) bool { return t.NeedsState() && !a.watchedBy(t) }) {
 		code := messages.Code_CODE_FAILED
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
@@ -89,8 +87,7 @@ func (rn *runner) refuseBackingOff(a *activation, left uint64) {
 			Code: code, RetryAfterMs: uint32(left * uint64(rn.env.Cfg.Limits.Tick/time.Millisecond)),
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
-		return true
-	})
+	}
 }
 
 // quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.

@@ -15,7 +15,7 @@ import (
 
 const (
 	// failingWindow widens the window of a stream while its oldest send fails, so that other
-	// actors' sends continue until an operator acts.
+	// actors' sends continue until an operator acts. It does the same behind a topic's slow subscriber.
 	failingWindow = 16
 	// rejectedMax limits the rejections that a wide window makes the receiver keep, in bytes.
 	rejectedMax = 1 << 20
@@ -75,6 +75,7 @@ func (o *Outbox) pump(st *stream) bool {
 		o.awaitLoan(st)
 		return true
 	}
+	o.hurryBlocker(st)
 	inWindow := st.sends
 	if n := st.window(&o.env.Cfg.Limits); uint64(len(inWindow)) > n {
 		o.env.Reached("the window of a stream was full")
@@ -109,7 +110,7 @@ func (o *Outbox) takeSlot(s *outgoingSend) (shared.Slot, bool) {
 
 // window is how far deliveries may run ahead of the oldest undelivered send.
 func (st *stream) window(l *shared.Limits) uint64 {
-	if len(st.sends) > 0 && st.sends[0].failure.Reason() != "" && st.rejected < rejectedMax {
+	if len(st.sends) > 0 && (st.sends[0].failure.Reason() != "" || st.sends[0].ofTopic()) && st.rejected < rejectedMax {
 		return failingWindow * uint64(l.SendWindow)
 	}
 	return uint64(l.SendWindow)
@@ -122,6 +123,9 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	}
 	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
+	}
+	if s.followsAll() && s != st.sends[0] {
+		return false
 	}
 	to := st.destinationOf(s)
 	limits := &o.env.Cfg.Limits
@@ -154,6 +158,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		return
 	}
 	s.inFlight = true
+	attempt.correlationID = send.GetCorrelationId()
 	if s.onDisk {
 		attempt.reread = s.bytes
 		o.reread += s.bytes
@@ -171,7 +176,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	}
 	s.discard = s.failure.Discarding()
 	if s.discard {
-		d.GiveUp = failing.Discarded
+		d.GiveUp = s.reasonOfDiscard()
 	} else if s.givesUp(&o.env.Cfg.Limits) {
 		d.GiveUp = s.failure.Reason()
 	}
@@ -198,8 +203,9 @@ type Attempt struct {
 	send   *outgoingSend
 	slot   shared.Slot
 	// reread is the attempt's share of Outbox.reread.
-	reread int
-	reply  *messages.Reply
+	reread        int
+	correlationID string
+	reply         *messages.Reply
 }
 
 // Deliver handles the reply.
@@ -212,6 +218,20 @@ func (a *Attempt) Deliver() {
 	}
 	o.quota.Release(a.slot)
 	o.reread -= a.reread
+	if a.needsReceipt() {
+		topic := a.send.send.GetFromKey()
+		o.receipts[topic] = append(o.receipts[topic], a)
+		o.env.Wake()
+		return
+	}
+	a.end()
+}
+
+func (a *Attempt) end() {
+	o := a.outbox
+	if a.isDiscardedLag() {
+		o.failureOf(a.stream, a.send).Discard()
+	}
 	o.attemptEnded(a.stream, a.send, a.reply)
 	o.settleLoan(a.stream, o.nextAttemptAt(a.stream, a.send))
 }
@@ -241,7 +261,11 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 		}
 		s.rejected = len(reply.GetRejection().GetMessage())
 		st.rejected += s.rejected
-		o.failing.Ended(s.failure, s.discard)
+		if s.takenBack && !s.discard {
+			o.failing.Forget(s.failure) // its hold, if it has one, stays
+		} else {
+			o.failing.Ended(s.failure, s.discard)
+		}
 		o.markDelivered(st, s)
 		o.trim(st)
 		o.noteDelivered(st.id)

@@ -27,8 +27,12 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 	f := o.failureOf(st, s)
 	o.failing.Failed(f, reply)
 	pause := f.Pause()
-	if s.compensated || s.unknown || reply.GetNeedsProgram() {
+	if (s.compensated && !s.ofTopic()) || s.unknown || reply.GetNeedsProgram() {
 		pause = min(pause, sendPauseMax)
+	}
+	if s.blocks && !s.takenBack {
+		o.env.Reached("a topic took back a failing message")
+		s.takenBack, pause = true, 0
 	}
 	s.retryAt = o.env.Tick + pause
 }
@@ -53,7 +57,9 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 	s.failure.Behind = func() []*failing.Record {
 		var later []*failing.Record
 		for next := o.last[s.pair()]; next != nil && next != s; next = next.after {
-			later = append(later, o.failureOf(st, next))
+			if next.runsBehindFailure() {
+				later = append(later, o.failureOf(st, next))
+			}
 		}
 		slices.Reverse(later)
 		return later
@@ -67,6 +73,8 @@ func (s *outgoingSend) givesUp(l *shared.Limits) bool {
 	switch {
 	case s.failure == nil || !s.compensated:
 		return false
+	case s.ofTopic():
+		return s.takenBack
 	case s.unknown:
 		return s.failure.Failures >= l.SendUnknown
 	}

@@ -104,6 +104,8 @@ type Outbox struct {
 	// size of the payloads in flight that were read from rows.
 	unstored []*outgoingSend
 	reread   int
+	// receipts has the attempts that their topics don't know of yet, by topic.
+	receipts map[string][]*Attempt
 	// usage is the memory of the streams.
 	usage shared.Usage
 }
@@ -114,7 +116,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 		env: env, state: state, failing: failures,
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
-		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
+		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(), receipts: map[string][]*Attempt{},
 	}
 }
 
@@ -286,6 +288,11 @@ const congestedFrom = 4096
 
 // Congested reports whether many sends wait, and the node's throttle delays some of them.
 func (o *Outbox) Congested() bool { return o.count > congestedFrom && len(o.throttled) > 0 }
+
+// CongestedBy is Congested for the sends of one actor.
+func (o *Outbox) CongestedBy(id actors.ActorID) bool {
+	return o.waiting[id] > congestedFrom && o.Congested()
+}
 
 // markDelivered records that a send took effect.
 func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {

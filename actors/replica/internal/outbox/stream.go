@@ -98,6 +98,8 @@ type outgoingSend struct {
 	earlierFailures int
 	// unknown is set if the receiver's node lacks the kind or the method.
 	unknown bool
+	// blocks is set once a topic's failing message is in the way, and takenBack once it has failed again; see topics.go.
+	blocks, takenBack bool
 	// rejected is the send's share of stream.rejected.
 	rejected int
 	retryAt  uint64

@@ -161,9 +161,10 @@ func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
 	}
 }
 
-// mayHave reports whether the tail may have a send of an actor. The worker of a map stands for all workers.
+// mayHave reports whether the tail may have a send of an actor. The worker of a map stands for all workers, and
+// a reserved actor for all topics.
 func (t *tail) mayHave(from actors.ActorID) bool {
-	return t.uncounted || t.senders[from] > 0 || protocol.IsMapWorker(from.Key)
+	return t.uncounted || t.senders[from] > 0 || protocol.IsMapWorker(from.Key) || actors.ReservedKind(from.Kind)
 }
 
 // NewestInTails yields the receiving partition and the newest number of each tail that may have a send of an actor,

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,6 +77,9 @@ func bucketSizes(s *rows.Buckets, left *shared.Budget) ([]*messages.BucketSize, 
 	}
 	var sizes []*messages.BucketSize
 	for _, name := range names {
+		if name == protocol.CountsBucket {
+			continue
+		}
 		size := &messages.BucketSize{Bucket: name}
 		err := s.Each(name, func(_, value []byte) bool {
 			if size.GetEntries() == countedMax || left.Spent() {

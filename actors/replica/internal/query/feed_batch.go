@@ -200,6 +200,9 @@ func (b *feedBatch) scanEntries(after *messages.FeedCopy, visit func(*messages.C
 	return b.env.Cfg.Store.Scan(from, rows.PrefixEnd(prefix), func(key, value []byte) error {
 		actor, rest, _ := bytes.Cut(key[len(prefix):], end)
 		bucket, entry, _ := bytes.Cut(rest, end)
+		if protocol.IsRelationBucket(string(bucket)) {
+			return nil
+		}
 		return visit(&messages.Change{
 			Key: string(actor), Type: messages.ChangeType_CHANGE_TYPE_ENTRY, Bucket: string(bucket), Entry: bytes.Clone(entry),
 			Value: bytes.Clone(value),

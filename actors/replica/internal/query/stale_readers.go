@@ -35,12 +35,14 @@ type staleReaders struct {
 // staleReader is one such activation.
 type staleReader struct {
 	turns.Activation
-	buckets *turns.GuardedBuckets
-	version uint64
-	timers  []*messages.TimerChange
-	weight  int // its part of staleReaders.bytes
-	queue   []*staleRead
-	running *Batch
+	// cacheBytes is the part of weight that derived values take.
+	cacheBytes int
+	buckets    *turns.GuardedBuckets
+	version    uint64
+	timers     []*messages.TimerChange
+	weight     int // its part of staleReaders.bytes
+	queue      []*staleRead
+	running    *Batch
 	// start is what the activation starts from; nil once it was sent.
 	start *turns.Start
 }
@@ -108,14 +110,7 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	limits := &rs.env.Cfg.Limits
-	for rs.pool.Len() >= rs.state.ForAll(limits.Readers) || rs.bytes > rs.env.PerGroup(limits.ActivationBytes/readersShare) {
-		oldest, ok := rs.pool.LeastRecent()
-		if !ok {
-			break
-		}
-		rs.drop(oldest)
-	}
+	rs.makeRoom()
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
 		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.Buckets(id)),
@@ -128,6 +123,18 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	}
 	rs.pool.Add(a)
 	return a, nil
+}
+
+// makeRoom drops idle readers while there are too many, or they take too much memory.
+func (rs *staleReaders) makeRoom() {
+	limits := &rs.env.Cfg.Limits
+	for rs.pool.Len() >= rs.state.ForAll(limits.Readers) || rs.bytes > rs.env.PerGroup(limits.ActivationBytes/readersShare) {
+		oldest, ok := rs.pool.LeastRecent()
+		if !ok {
+			break
+		}
+		rs.drop(oldest)
+	}
 }
 
 // start sends the queued queries to a reader that is free.
@@ -201,9 +208,16 @@ func (rs *staleReaders) finished(run *Batch) {
 		rs.drop(a)
 		return
 	}
+	grown := run.CacheBytes - a.cacheBytes
+	a.cacheBytes += grown
+	a.weight += grown
+	rs.bytes += grown
 	rs.start(a)
 	if a.running == nil {
 		rs.pool.Idle(a, rs.env.Cfg.Steady())
+	}
+	if grown > 0 {
+		rs.makeRoom()
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Config configures a Checker. Its functions must not call the Checker.
@@ -178,7 +179,14 @@ func (c *Checker) executed(e *record.Execution) {
 		}
 	default:
 		effects := actors.Effects{State: e.After, Reply: e.Reply, Rejection: e.Rejection}
-		c.stream.Executed(c.behaviors[m.Kind], &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects})
+		x := &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects}
+		if e.Missing != nil {
+			x.Err = &protocol.UnansweredError{Asks: e.Missing}
+		}
+		c.stream.Executed(c.behaviors[m.Kind], x)
+		for _, op := range c.calls.answers.Asks() {
+			c.stream.Coverage.Method(op.Method.String()).Answer(op.Rejection)
+		}
 	}
 }
 

@@ -58,7 +58,9 @@ func lastOf(path []TurnState, n int) string {
 
 // Query checks that an answered query saw a state that its actor had during the call. The state must include a
 // transaction that was committed before the call, because other actors may already have shown its effects.
-func (a *Answers) Query(op *consistency.Op) bool {
+func (a *Answers) Query(op *consistency.Op) bool { return a.query(op, queryIsCurrent) }
+
+func (a *Answers) query(op *consistency.Op, guarantee string) bool {
 	path, from, to := a.during(op)
 	if !a.log.IsChecked(op.Actor.Kind) {
 		return true
@@ -75,7 +77,7 @@ func (a *Answers) Query(op *consistency.Op) bool {
 		return true
 	}
 	want := answer(a.log.behavior(op.Actor.Kind), op.Actor, stateAfter(path, from), op.Input())
-	return a.violate(queryIsCurrent, op.Actor, op.ReturnTime,
+	return a.violate(guarantee, op.Actor, op.ReturnTime,
 		"%s, but no state that the actor had during the call gives that answer%s. Log -> client:%s",
 		op, lastOf(path, from), answerDifferences(op.Method, want, answerOf(op)))
 }

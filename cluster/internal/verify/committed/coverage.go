@@ -9,7 +9,7 @@ import (
 // cover counts a committed turn, the effect that it completes, and those that it starts.
 func (l *Log) cover(r *Turn) {
 	c, t, kind := l.Coverage, r.Message, r.Actor.Kind
-	if l.behavior(kind) == nil || t.GetFenced() {
+	if l.behavior(kind) == nil || t.GetFenced() || protocol.IsRelationMethod(r.Method) {
 		return
 	}
 	m := l.method(kind, r.Method)
@@ -22,6 +22,7 @@ func (l *Log) cover(r *Turn) {
 		}
 	}
 	switch {
+	case r.HandlesRelation():
 	case r.timer != nil && m != nil:
 		c.Effects[coverage.Timer(kind, r.Method)]++
 	case r.task != nil && t.GetCause().GetWork() != nil:

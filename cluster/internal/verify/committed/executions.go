@@ -33,6 +33,11 @@ type executionKey struct {
 
 // Executed records a run of a handler of b.
 func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
+	l.noteAsks(x, l.History.Tick)
+	l.addExecution(b, x)
+}
+
+func (l *Log) addExecution(b *actors.Behavior, x *actors.Execution) {
 	l.checkCaller(x)
 	switch m := x.Input.Method; {
 	case x.Panic != nil:

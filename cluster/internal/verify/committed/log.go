@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -91,6 +92,13 @@ type Log struct {
 	lastRuns map[declaredTimer]int64
 	// writers are the versions of the behaviors that wrote the actors' states.
 	writers map[actors.ActorID]uint64
+	// relations has those of each actor, topics the subscribers of each topic, and erasedAt the entry of each actor's newest erasure.
+	relations map[actors.ActorID]map[relationKey]*relation
+	topics    map[string]map[subscription]*subscriber
+	erasedAt  map[actors.ActorID]uint64
+	// askWaits has the turns that wait for answers, and answeredAsks the answers that are not checked yet.
+	askWaits     map[askingTurn]askWait
+	answeredAsks []*consistency.Op
 	// turns are the turns of each actor, in log order.
 	turns map[actors.ActorID][]*Turn
 	sends int
@@ -239,6 +247,8 @@ func New(cfg Config) *Log {
 		locks: map[actors.ActorID]*lock{}, restoredAnswers: map[atomicID]*messages.Rejection{}, incomplete: map[uint64]localTurns{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
+		relations: map[actors.ActorID]map[relationKey]*relation{}, topics: map[string]map[subscription]*subscriber{},
+		erasedAt: map[actors.ActorID]uint64{}, askWaits: map[askingTurn]askWait{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
 	}
 }
@@ -317,6 +327,7 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 		l.turn(b, r)
+		l.relationsOf(r)
 		l.cover(r)
 	}
 	for _, d := range m.GetDelivered() {
@@ -438,7 +449,8 @@ func (l *Log) WrittenBy(id actors.ActorID) uint64 { return l.writers[id] }
 // Pending describes a transaction, send, timer or task that is still pending; "" if there is none. Periodic
 // timers never end, so they count only while they are due at since or earlier.
 func (l *Log) Pending(since int64) string {
-	for _, look := range []func() string{l.openLocks, l.openSends, func() string { return l.openTimers(since) }, l.openTasks} {
+	openTimers := func() string { return l.openTimers(since) }
+	for _, look := range []func() string{l.openLocks, l.openSends, openTimers, l.openTasks, l.openTopics} {
 		if open := look(); open != "" {
 			return open
 		}
@@ -457,7 +469,7 @@ const internalClient = -1
 // internal adds a turn without a client to the history.
 func (l *Log) internal(r *Turn) {
 	b := l.BehaviorOf(r)
-	if b == nil || r.Method == "" {
+	if b == nil || r.Method == "" || protocol.IsRelationMethod(r.Method) {
 		return
 	}
 	m, ok := b.Method(r.Method)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -45,9 +46,9 @@ func (l *Log) BehaviorOf(r *Turn) *actors.Behavior {
 	return l.behavior(r.Actor.Kind)
 }
 
-// methodOf returns the method that a turn ran; nil if it ran none.
+// methodOf returns the user's method that a turn ran; nil if it ran none.
 func (l *Log) methodOf(r *Turn) (m *actors.Method) {
-	if b := l.BehaviorOf(r); b != nil {
+	if b := l.BehaviorOf(r); b != nil && !protocol.IsRelationMethod(r.Method) {
 		m, _ = b.Method(r.Method)
 	}
 	return m
@@ -68,7 +69,7 @@ func (l *Log) method(kind, name string) *actors.Method {
 		if b == nil {
 			continue
 		}
-		if m, ok := b.Method(name); ok {
+		if m, ok := b.Method(name); ok && !protocol.IsRelationMethod(name) {
 			return m
 		}
 	}

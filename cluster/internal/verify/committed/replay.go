@@ -125,7 +125,8 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 	if !bytes.Equal(first.effects, want) {
 		cause := "The handler got another state than the log has"
 		if bytes.Equal(ran.before, before.State) {
-			cause = "The handler may use a variable, or a pointer that an earlier turn kept (docs/guides/turn-rules.md)"
+			cause = "The handler may use a variable, a pointer that an earlier turn kept, or a derived value that depends on more " +
+				"than its input (docs/guides/turn-rules.md)"
 		}
 		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: run again, it has other effects than in the log. %s. Log -> replay:%s",
 			r.Place(), cause,

@@ -137,6 +137,7 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			head := append(rowKey(rowBucket, r.Actor, p.Name), 0)
 			r.Message.Buckets = []*messages.BucketWrite{{Bucket: p.Name, Key: bytes.Clone(row.GetKey()[len(head):]), Value: row.GetValue()}}
 		}
+		l.relationsOf(r)
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 	}

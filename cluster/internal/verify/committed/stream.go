@@ -52,7 +52,8 @@ func (s *Stream) Executed(b *actors.Behavior, x *actors.Execution) {
 		Kind: x.Actor.Kind, Key: x.Actor.Key, Method: in.Method.Name, Payload: in.Payload, Caller: in.Caller, Claims: in.Claims,
 	})
 	s.Coverage, s.uncounted = s.uncounted, s.Coverage
-	s.Log.Executed(b, x)
+	s.noteAsks(x, s.World.Now)
+	s.addExecution(b, x)
 	s.Coverage, s.uncounted, s.callers = s.uncounted, s.Coverage, nil
 }
 
@@ -150,6 +151,7 @@ func (s *Stream) Actors() []actors.ActorID { return sortedActors(s.recent) }
 // ForgetExecutions forgets the queries of clients from before one moment, and the executions that never
 // committed from before another.
 func (s *Stream) ForgetExecutions(queries, others int64) {
+	maps.DeleteFunc(s.askWaits, func(_ askingTurn, w askWait) bool { return w.at < queries })
 	for key := range s.executions {
 		s.deleteExecutions(key, func(x *execution) bool { return x.at < others || (x.at < queries && x.ofClientQuery()) })
 	}
@@ -229,12 +231,12 @@ func (s *Stream) Window(read func(*Log)) {
 // their actors.
 func (s *Stream) Open() (busy []string, later []int64) {
 	now := s.World.LatestClock()
-	busy = []string{s.openLocks(), s.openSends(), s.openTasks(), s.openTimers(0)}
+	busy = []string{s.openLocks(), s.openSends(), s.openTasks(), s.openTimers(0), s.openTopics()}
 	busy = slices.DeleteFunc(busy, func(text string) bool { return text == "" })
 	s.retries(func(at int64) { later = append(later, at) })
 	for id, timers := range s.timers {
 		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) {
+			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) && id.Kind != protocol.TopicKind {
 				later = append(later, set.due())
 			}
 		}

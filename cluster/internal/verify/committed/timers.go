@@ -131,7 +131,7 @@ func (s *timerSet) due() int64 {
 // HasOneTimeTimer reports whether an actor has a timer that fires once, other than its expiry.
 func (l *Log) HasOneTimeTimer(id actors.ActorID) bool {
 	for _, set := range l.timers[id] {
-		if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) {
+		if !repeats(set.change.GetTimer()) && !protocol.IsOwnTimer(set.change) {
 			return true
 		}
 	}
@@ -171,8 +171,8 @@ func (l *Log) NextDue(horizon int64) int64 {
 	last := int64(0)
 	l.retries(func(at int64) { last = max(last, at) })
 	for id, timers := range l.timers {
-		if id.Kind == actors.SystemKind {
-			continue // its timer only ages the grants of the limiter
+		if id.Kind == actors.SystemKind || id.Kind == protocol.TopicKind {
+			continue // their timers only age the grants of the limiter, and look for lost sends
 		}
 		b := l.behavior(id.Kind)
 		isRun := b != nil && runlist.IsWorkflow(b)

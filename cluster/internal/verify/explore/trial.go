@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // trial is a candidate for a request, and what it would reach.
@@ -110,9 +111,17 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 		handle = a.Query
 	}
 	s.Effects, err = handle(in)
+	for missing := protocol.Unanswered(err); missing != nil; missing = protocol.Unanswered(err) {
+		for _, q := range missing {
+			q.Reply = e.answerAsk(q)
+		}
+		in.Answers = in.Answers.With(missing)
+		s.Effects, err = handle(in)
+	}
 	s.failed = err != nil
 	s.Timers = slices.DeleteFunc(s.Timers, protocol.IsExpiry)
 	s.Sends = append(slices.Clip(s.Sends), s.Atomic...)
+	s.Sends = slices.DeleteFunc(s.Sends, protocol.IsAboutRelation)
 	for _, send := range s.Sends {
 		e.Coverage.Expect(coverage.Send(id.Kind, in.Method.Name, send))
 	}
@@ -122,6 +131,20 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 		}
 	}
 	return s
+}
+
+// answerAsk runs the query of an ask.
+func (e *Explorer) answerAsk(q *protocol.Ask) *messages.Reply {
+	to := e.actor(actors.ActorID{Kind: q.Kind, Key: q.Key})
+	m, _ := e.behaviors[q.Kind].Method(q.Method) // Ask has checked it
+	switch s := e.run(to.id, &to.state, actors.Input{Method: m, Payload: q.Payload, Now: e.now}); {
+	case s.failed:
+		return &messages.Reply{Code: actors.CodeFailed}
+	case s.Rejection != nil:
+		return &messages.Reply{Code: actors.CodeRejected, Rejection: s.Rejection}
+	default:
+		return &messages.Reply{Code: actors.CodeOK, Payload: s.Reply}
+	}
 }
 
 func (s step) accepted() bool { return !s.failed && s.Rejection == nil && !s.ahead.refused }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Observed returns copies of the behaviors that record their executions and the attempts of their tasks.
@@ -34,8 +35,9 @@ func (w *Writer) Observed(behaviors []*actors.Behavior) []*actors.Behavior {
 }
 
 func (w *Writer) executed(x *actors.Execution) {
-	e := &Execution{Actor: x.Actor, Method: x.Input.Method.Name, Input: x.Input}
+	e := &Execution{Actor: x.Actor, Method: x.Input.Method.Name, Input: x.Input, Missing: protocol.Unanswered(x.Err)}
 	switch {
+	case e.Missing != nil:
 	case x.Panic != nil:
 		e.Panic = fmt.Sprintf("panic at %s: %v", PanicSite(), x.Panic)
 	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn

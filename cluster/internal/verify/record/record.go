@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -71,6 +72,8 @@ type Execution struct {
 	Rejection            *messages.Rejection
 	// Failure or Panic is set if the handler had no effects.
 	Failure, Panic string
+	// Missing is set if it has ended without these answers.
+	Missing []*protocol.Ask
 }
 
 func (*Execution) tag() byte { return tagExecution }
@@ -90,8 +93,25 @@ func (x *Execution) fields(c *codec) {
 	message(c, &in.Claims)
 	message(c, &in.Fired)
 	message(c, &in.Atomic)
+	numbers(c, &in.Answers.Waits)
+	askFields(c, &in.Answers.Asks)
+	askFields(c, &x.Missing)
 	if optional(c, &in.Task) {
 		taskFields(c, in.Task)
+	}
+}
+
+func askFields(c *codec, asks *[]*protocol.Ask) {
+	n := len(*asks)
+	numbers(c, &n)
+	for i := 0; i < n && c.err == nil; i++ {
+		if c.decoding {
+			*asks = append(*asks, &protocol.Ask{})
+		}
+		q := (*asks)[i]
+		texts(c, &q.Kind, &q.Key, &q.Method)
+		texts(c, &q.Payload)
+		message(c, &q.Reply)
 	}
 }
 

@@ -16,6 +16,7 @@ func (c *checker) checkUnhandled() {
 	for _, t := range c.log.Ordered() {
 		switch {
 		case c.behaviors[t.Actor.Kind] == nil || t.Message.GetFenced():
+		case t.HandlesRelation(): // a rejection is a way to ignore a message or a notice
 		case t.LosesRejection():
 			c.lostRejection(t)
 		case t.Task() != nil && t.Task().GetIfFailed() == nil && t.Message.GetCause().GetWork().GetError() != nil:

@@ -41,7 +41,7 @@ func (h handler) String() string {
 func (r *Rollout) missing(release committed.Release, h handler) (_ handler, lacks bool) {
 	b := r.Log.BehaviorsOf(release)[h.kind]
 	if b == nil {
-		return handler{kind: h.kind}, true
+		return handler{kind: h.kind}, !actors.ReservedKind(h.kind)
 	}
 	_, has := b.Method(h.name)
 	if h.task {

@@ -122,7 +122,7 @@ func (e *Endpoint) applyChange(m *mirror, c *messages.Change) {
 func (e *Endpoint) checkChange(m *mirror, c *messages.Change) {
 	found, skipped := false, uint64(0)
 	for _, t := range e.Log.Turns()[actors.ActorID{Kind: e.Kind, Key: c.GetKey()}] {
-		switch changes := t.Message.GetState() != nil || len(t.Message.GetBuckets()) > 0; {
+		switch changes := t.Message.GetState() != nil || len(protocol.DataWrites(t.Message)) > 0; {
 		case t.Message.GetErasure() != nil && t.Index >= c.GetIndex():
 			found = found || t.Index == c.GetIndex()
 			skipped = 0 // it removes the earlier changes
@@ -162,7 +162,9 @@ func (e *Endpoint) mirrorDifference() string {
 		for key, row := range e.Log.StateRows(p, e.Kind) {
 			want[mirrorKey{key: key}] = string(row.GetState())
 			e.Log.Stored(actors.ActorID{Kind: e.Kind, Key: key}).Buckets(func(bucket string, entry, value []byte) {
-				want[mirrorKey{key, bucket, string(entry)}] = string(value)
+				if !protocol.IsRelationBucket(bucket) {
+					want[mirrorKey{key, bucket, string(entry)}] = string(value)
+				}
 			})
 		}
 	}

@@ -1,0 +1,219 @@
+package master
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// asks gets the answers that handlers need. A handler that lacks one has ended without effects. Its turn leaves the actor's
+// queue until its queries have ended, and then runs again with the same seed.
+//
+// Suspending the handler instead would keep its actor busy, and two actors that ask each other would deadlock. Here a waiting
+// turn holds up only the later turns of its sequence. Queries and atomic sends are in no sequence, and can't ask. So no wait is
+// part of a cycle.
+//
+// The log knows nothing of a wait. The request counts as running in its session, and starts over after a failover.
+type asks struct {
+	env    *shared.Env
+	ledger *ledger
+	runner *runner
+	// waits has the turns that wait, and those that stopped since the last tick.
+	waits []*askWait
+	// ready has those whose queries have ended.
+	ready     []*askWait
+	sequences map[sequence]*askWait
+}
+
+// sequence identifies turns that keep their order: the sends between two actors, or the timers of one.
+type sequence struct{ actor, from actors.ActorID }
+
+// askWait is one wait of a turn.
+type askWait struct {
+	asks     *asks
+	behavior *actors.Behavior
+	// turns starts with that turn, which the later ones of its sequence follow. It is nil after the wait.
+	turns []*turn
+	// open counts the queries that have not ended, and bytes the memory of the answers. Any goroutine changes them.
+	open, bytes atomic.Int64
+}
+
+const (
+	// askTimeMax limits a wait. It outlasts a failover.
+	askTimeMax = 5 * time.Second
+	// askOverhead is the memory of a query in flight, besides its request.
+	askOverhead = 1 << 10
+)
+
+var askedCause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
+
+func (t *turn) sequence() (sequence, bool) {
+	return sequence{t.actor(), t.From()}, t.Delivery != nil || t.Fired != nil
+}
+
+// wait sets a turn aside, and starts its queries. seed is that of its handler's run.
+func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint64) {
+	if t.Earlier == nil {
+		t.Earlier = &call.EarlierRuns{Seed: seed}
+	}
+	t.Earlier = &call.EarlierRuns{Seed: t.Earlier.Seed, Answers: t.Earlier.Answers.With(missing)}
+	w := &askWait{asks: as, behavior: a.Behavior, turns: []*turn{t}}
+	as.waits = append(as.waits, w)
+	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
+		as.sequences[s] = w
+	}
+	var trace *messages.TraceContext
+	if t.req.Span != nil {
+		trace = t.req.Span.Phase("ask").Context()
+	}
+	w.open.Store(int64(len(missing)))
+	for _, q := range missing {
+		w.submit(t, q, trace)
+	}
+}
+
+func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext) {
+	env := w.asks.env
+	if !hasRoomForAsks(env) {
+		w.take(q, noRoomForAsks())
+		return
+	}
+	w.asks.ledger.addAskBytes(t.req, askOverhead+len(q.Payload))
+	timeout := askTimeMax
+	if left, limited := t.waitLeft(env); limited {
+		timeout = min(timeout, max(left, time.Millisecond))
+	}
+	c := &messages.Call{
+		Kind: q.Kind, Key: q.Key, Method: q.Method, Payload: q.Payload, Query: true, Cause: askedCause,
+		TimeoutMs: uint32(timeout.Milliseconds()), Trace: trace,
+	}
+	if env.Planted("ask-stale") {
+		c.MaxLagMs, c.Cause = 60_000, nil
+	}
+	env.Cfg.Submit(c, func(reply *messages.Reply) { w.take(q, reply) })
+}
+
+// hasRoomForAsks leaves half of the memory of requests to those that ask nothing.
+func hasRoomForAsks(env *shared.Env) bool { return env.LargeRequests.Load() <= requestBytesMax(env)/2 }
+
+func noRoomForAsks() *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the node has no memory for more asks (--memory); retry later"}
+}
+
+// take stores the end of a query. Any goroutine may call it. It keeps just enough of too many bytes for the turn to notice.
+func (w *askWait) take(q *protocol.Ask, reply *messages.Reply) {
+	env := w.asks.env
+	if n := int64(len(reply.GetPayload())); n >= largeRequest && !hasRoomForAsks(env) {
+		reply = noRoomForAsks()
+	} else if w.bytes.Add(n)-n > actors.AskBytesMax {
+		w.bytes.Add(-n)
+		reply = noRoomForAsks()
+	}
+	q.Reply = reply
+	if w.open.Add(-1) == 0 {
+		env.Post(w)
+	}
+}
+
+// Deliver implements Result.
+func (w *askWait) Deliver() {
+	as := w.asks
+	if as.runner.closed {
+		as.env.Reached("answers arrived after their mastership")
+		return
+	}
+	as.ready = append(as.ready, w)
+	as.advance()
+}
+
+// advance queues the turns that have their answers. They wait during a backup's pause, a transfer and a split.
+func (as *asks) advance() {
+	if len(as.ready) == 0 || !as.runner.mode.Allows(shared.ActivityBackground) {
+		return
+	}
+	for _, w := range as.ready {
+		as.resume(w)
+	}
+	clear(as.ready)
+	as.ready = as.ready[:0]
+}
+
+func (as *asks) resume(w *askWait) {
+	rn := as.runner
+	turns, t := w.turns, w.turns[0]
+	w.turns = nil
+	as.ledger.addAskBytes(t.req, int(w.bytes.Load()))
+	a := rn.active.get(t.pt, t.actor(), w.behavior)
+	if s, ordered := t.sequence(); ordered {
+		delete(as.sequences, s)
+		a.requeue(turns) // later turns of the sequence may have arrived
+	} else {
+		a.queue = append(a.queue, t)
+	}
+	rn.start(a)
+}
+
+// divert moves the turns whose sequences wait out of the queue of an actor that is about to run.
+func (as *asks) divert(a *activation) {
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		s, ordered := t.sequence()
+		w := as.sequences[s]
+		if !ordered || w == nil {
+			return false
+		}
+		as.env.Reached("a turn stayed behind one that asked")
+		w.turns = append(w.turns, t)
+		return true
+	})
+}
+
+func (as *asks) ticked() {
+	as.advance()
+	as.waits = slices.DeleteFunc(as.waits, func(w *askWait) bool { return w.turns == nil })
+}
+
+// waiting yields the turns that wait.
+func (as *asks) waiting(yield func(*turn) bool) {
+	for _, w := range as.waits {
+		for _, t := range w.turns {
+			if !yield(t) {
+				return
+			}
+		}
+	}
+}
+
+func (as *asks) waitingRequests() (n int) {
+	for t := range as.waiting {
+		n += 1 + len(t.again)
+	}
+	return n
+}
+
+// drop redirects the requests that wait.
+func (as *asks) drop() {
+	for t := range as.waiting {
+		as.ledger.abandon(t, as.ledger.notMaster())
+	}
+}
+
+// asked returns messages.Turn.asked.
+func (t *turn) asked() string {
+	if t.Earlier == nil {
+		return t.askedBefore
+	}
+	var names []string
+	for _, q := range t.Earlier.Answers.Asks {
+		if name := q.Kind + "." + q.Method; q.Kind != protocol.TopicKind && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, " ")
+}

@@ -1,0 +1,63 @@
+package outbox
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A topic must learn that a subscriber has handled a message. A send back would double the cost, and the outbox already has
+// the reply. So it gives the topic a receipt, and counts the send as in flight until the topic has committed that. After
+// a failover, the next master repeats the send, and gets the same reply.
+
+// receiptsMax limits the receipts of one turn.
+const receiptsMax = 500
+
+// needsReceipt reports whether the topic has yet to learn of an attempt's success.
+func (a *Attempt) needsReceipt() bool {
+	if !a.send.ofTopic() || a.reply.GetCode() != messages.Code_CODE_OK {
+		return false
+	}
+	h := protocol.ParseTopicHeader(a.correlationID)
+	return h.Alone()
+}
+
+// PassReceipts gives each topic its new receipts. run starts a turn of a topic, and later calls done with its reply.
+func (o *Outbox) PassReceipts(run func(topic string, request *messages.TopicReceipts, done func(*messages.Reply))) {
+	if len(o.receipts) == 0 {
+		return
+	}
+	for _, topic := range slices.Sorted(maps.Keys(o.receipts)) {
+		for attempts := range slices.Chunk(o.receipts[topic], receiptsMax) {
+			request := &messages.TopicReceipts{}
+			for _, a := range attempts {
+				to := a.send.pair().to
+				request.Sends = append(request.Sends, &messages.Send{Kind: to.Kind, Key: to.Key, CorrelationId: a.correlationID})
+			}
+			run(topic, request, func(reply *messages.Reply) { o.env.Post(&receiptsEnded{o, attempts, reply}) })
+		}
+	}
+	clear(o.receipts)
+}
+
+// receiptsEnded brings the reply of that turn back to the loop.
+type receiptsEnded struct {
+	outbox   *Outbox
+	attempts []*Attempt
+	reply    *messages.Reply
+}
+
+// Deliver ends the attempts. Unless the topic has their receipts, their sends are repeated.
+func (r *receiptsEnded) Deliver() {
+	if r.outbox.closed {
+		return
+	}
+	for _, a := range r.attempts {
+		if r.reply.GetCode() != messages.Code_CODE_OK {
+			a.reply = &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE}
+		}
+		a.end()
+	}
+}

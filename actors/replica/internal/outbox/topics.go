@@ -1,0 +1,76 @@
+package outbox
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A failing send stops its stream once the window is full. That must not happen to a topic's other subscribers, and need not,
+// because the topic still has the message. So a failing message that is in the way gets one more attempt, and then ends
+// with protocol.TakenBack. The topic sends it again, at the end of the stream.
+
+// takeBackAfter is the number of failures before that attempt. Their pauses limit the rate of these repetitions.
+const takeBackAfter = 3
+
+func (s *outgoingSend) ofTopic() bool { return s.send.GetFromKind() == protocol.TopicKind }
+
+// hurryBlocker ends the pause of a stream's first send, if that is a failing message which others wait for.
+func (o *Outbox) hurryBlocker(st *stream) {
+	s := st.sends[0]
+	if !s.ofTopic() || !s.compensated || s.blocks || s.attempts < takeBackAfter || (s.failure == nil && s.earlierFailures == 0) {
+		return
+	}
+	if len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || o.erasureWaitsFor(st) {
+		s.blocks, s.retryAt = true, 0
+	}
+}
+
+// erasureWaitsFor reports whether an erasure is pending until the first send of a stream is delivered.
+func (o *Outbox) erasureWaitsFor(st *stream) bool {
+	return slices.ContainsFunc(o.state.Partitions()[st.id.from].Base.GetErasures().GetSends(), func(e *messages.ErasedSend) bool {
+		return e.GetPartition() == st.id.to && e.GetSequence() >= st.sends[0].send.GetSequence()
+	})
+}
+
+// followsAll reports whether a send must wait for all earlier sends of its stream, whichever actors they go to.
+func (s *outgoingSend) followsAll() bool {
+	return s.send.GetMethod() == protocol.EraseFromTopicsMethod && s.send.GetKind() == actors.SubscriptionKind
+}
+
+// runsBehindFailure reports whether a waiting send has a handler to run once the failing one is discarded. A subscriber
+// ignores the rest of its batch.
+func (s *outgoingSend) runsBehindFailure() bool {
+	return !s.ofTopic() && !protocol.IsRelationMethod(s.send.GetMethod())
+}
+
+// reasonOfDiscard tells a topic if the operator also means the later messages, which only the topic has.
+func (s *outgoingSend) reasonOfDiscard() string {
+	if s.ofTopic() && s.failure.DiscardsBehind {
+		return protocol.DiscardedWithLag
+	}
+	return failing.Discarded
+}
+
+// isDiscardedLag reports whether one of those messages has failed.
+func (a *Attempt) isDiscardedLag() bool {
+	if !a.send.ofTopic() || !failing.Fails(a.reply) {
+		return false
+	}
+	h := protocol.ParseTopicHeader(a.correlationID)
+	return h.Number != 0 && h.Number <= h.DiscardUntil
+}
+
+// Unsubscribed takes the committed turn in which a topic has lost a subscriber. That actor now ignores its failing
+// message, so the next attempt need not wait.
+func (o *Outbox) Unsubscribed(t *messages.Turn) {
+	d := t.GetCause().GetDelivery()
+	topic := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+	subscriber := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
+	for s := o.last[pair{topic, subscriber}]; s != nil; s = s.after {
+		s.failure.Hurry()
+	}
+}

@@ -1,0 +1,186 @@
+package actors
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// TopicMessageBytesMax limits a message of a topic, because each subscriber's copy is replicated.
+	TopicMessageBytesMax = 64 << 10
+	// TopicLagMax is the lag, in messages, of a topic's fastest subscriber at which the topic pushes back.
+	TopicLagMax = 1024
+)
+
+// Topic is the token of a topic whose messages are Ms. Each subscriber gets each message exactly once, and all get them in
+// the same order. Topics need feature level 5.
+//
+//	var News = actors.NewTopic[*pb.Announcement]("news")
+type Topic[M proto.Message] struct{ name string }
+
+// NewTopic returns the token of a topic. It panics unless the name is like that of a kind; see [ValidateKind].
+func NewTopic[M proto.Message](name string) Topic[M] {
+	if ValidateKind(name) != nil {
+		panic(fmt.Sprintf("actors.NewTopic(%q): invalid name: use a-z, 0-9, _ and -, and start with a letter", name))
+	}
+	return Topic[M]{name}
+}
+
+// For returns a separate topic with the same type, such as one for each guild. Its name is NAME/KEY.
+func (c Topic[M]) For(key string) Topic[M] { return Topic[M]{c.name + "/" + key} }
+
+// String returns the topic's name. In a subscriber's turn, it is the key of [Tx.From].
+func (c Topic[M]) String() string { return c.name }
+
+// Subscribe makes a command of the turn's actor get the messages that are published from now on, until
+// [Topic.Unsubscribe] or the actor's deletion. Subscribing again only replaces the command.
+//
+// The topic joins the turn's transaction, as with [Atomic], so it knows the subscriber when the turn commits. Only in
+// the turn of an atomic send or a task does the subscription travel like an ordinary send.
+func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
+	t := c.inTurn(tx, "Subscribe")
+	var none M
+	kind, name := command.takes(none)
+	r, _ := t.relate(topics, c.name, method{kind, name, false})
+	t.activation.subscription = knownSubscription{c.name, uint64(r.GetId())}
+	if p := t.effects; !slices.Contains(p.subscribed, c.name) {
+		p.subscribed = append(p.subscribed, c.name)
+	}
+}
+
+// Unsubscribe ends the actor's subscription, if it has one. No further message runs, even one that is on its way.
+func (c Topic[M]) Unsubscribe(tx Turn) {
+	t := c.inTurn(tx, "Unsubscribe")
+	t.activation.subscription = knownSubscription{}
+	if r := t.unrelate(topics, c.name); r != nil {
+		t.addMessage(len(c.name))
+		t.addSend(t.sendAbout(r, topicActor(c.name), protocol.TopicUnsubscribe))
+	}
+}
+
+// Publish sends a message to all subscribers, as an effect of the turn. One actor's messages keep their order.
+//
+// While even the fastest subscriber lags by [TopicLagMax], the turn fails with [CodeOverloaded]. The check is an ask, so the
+// handler runs twice. Turns that handle sends skip it, because a subscriber could otherwise wait for itself.
+func (c Topic[M]) Publish(tx Turn, msg M) {
+	t := c.inTurn(tx, "Publish")
+	payload, err := t.activation.encode(msg)
+	if err != nil {
+		t.fail("topic %s: the message does not encode: %s", c, plainText(err))
+	}
+	if len(payload) > TopicMessageBytesMax {
+		t.fail("topic %s: the message has %d bytes, the limit is %d; publish the key of an actor that has the data",
+			c, len(payload), TopicMessageBytesMax)
+	}
+	t.addMessage(len(payload) + len(c.name)).published = true
+	payload = t.encodeOwn(&messages.TopicMessage{Payload: payload})
+	t.addSend(&messages.Send{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicPublish, Payload: payload})
+	if t.from.Kind == "" && t.activation.host != nil {
+		t.ask(&protocol.Ask{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicRoom})
+	}
+}
+
+func (c Topic[M]) inTurn(tx Turn, name string) *turn {
+	t := inTurn(tx, name)
+	t.require(feature.Relations, "topics")
+	if err := ValidateKey(c.name); err != nil {
+		t.fail("%s: a topic's name must be a valid key: %s", name, textOf(err))
+	}
+	return t
+}
+
+func topicActor(name string) ActorID { return ActorID{protocol.TopicKind, name} }
+
+// fullRetryAfter is the pause after a full topic has refused a turn.
+const fullRetryAfter = 200 * time.Millisecond
+
+// checkRoom ends a turn whose messages can't be published.
+func (t *turn) checkRoom() {
+	p := t.effects
+	if p.published && p.erased {
+		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
+	}
+	for _, q := range p.asks {
+		if q.Kind != protocol.TopicKind {
+			continue
+		}
+		if why := t.await(q).GetRejection(); why != nil {
+			t.refuse(&Error{Code: CodeOverloaded, RetryAfter: fullRetryAfter, Message: why.GetMessage()})
+		}
+	}
+}
+
+// sendSubscriptions tells the topics of the turn's subscriptions. They come last in its transaction, so one topic is never locked.
+func (t *turn) sendSubscriptions() {
+	for _, name := range t.effects.subscribed {
+		r, found := topics.Get(t, name)
+		if !found {
+			continue
+		}
+		s := t.sendAbout(r, topicActor(name), protocol.TopicSubscribe)
+		switch {
+		case t.atomic != nil || t.task != nil: // the transaction may have the topic already, and a task's report can start none
+			t.addSend(s)
+		case len(t.effects.atomic) == TransactionActorsMax-1:
+			t.fail("the turn has more than %d subscriptions and atomic sends; subscribe in several turns", TransactionActorsMax-1)
+		default:
+			t.addAtomic(method{s.GetKind(), s.GetMethod(), false}, s)
+		}
+	}
+}
+
+// knownSubscription is the one that an activation has used last, which spares its next message a read from disk. It needs no
+// rollback: if the subscribing turn does not commit, no message has its ID.
+type knownSubscription struct {
+	topic string
+	id    uint64
+}
+
+// acceptMessage reports whether the actor still subscribes, and has handled the previous message of the batch.
+func (t *turn) acceptMessage() bool {
+	h := protocol.ParseTopicHeader(t.correlation)
+	if h.Alone() && t.activation.subscription == (knownSubscription{t.from.Key, h.Relation}) {
+		t.correlation = ""
+		return true
+	}
+	r, found := topics.Get(t, t.from.Key)
+	if !found || uint64(r.GetId()) != h.Relation {
+		return false
+	}
+	t.activation.subscription = knownSubscription{strings.Clone(t.from.Key), h.Relation}
+	inOrder := h.Previous == 0 || h.Previous == r.GetHandled() || (libraryTurn{t}).Planted("topic-order-unchecked")
+	switch {
+	case h.Alone():
+	case h.Left == 0 && inOrder:
+		t.pending().acknowledgment = t.acknowledgment()
+	case h.Left == 0:
+		t.addSend(t.acknowledgment())
+	case inOrder:
+		r.Handled = h.Number
+		t.putOwn(topics.name, t.from.Key, r)
+	}
+	t.correlation = ""
+	return inOrder
+}
+
+func (t *turn) acknowledgment() *messages.Send {
+	return &messages.Send{Kind: t.from.Kind, Key: t.from.Key, Method: protocol.TopicAcknowledge, CorrelationId: t.correlation}
+}
+
+// answerProbe tells a topic what a loss of data may have hidden: that a batch or the subscription has ended.
+func (t *turn) answerProbe(*messages.Relation) {
+	probed := &messages.Relation{Id: uint32(protocol.ParseTopicHeader(t.correlation).Relation)}
+	if r, found := topics.Get(t, t.from.Key); found && r.GetId() == probed.GetId() {
+		t.addSend(t.acknowledgment())
+	} else {
+		t.addSend(t.sendAbout(probed, t.from, protocol.TopicUnsubscribe))
+	}
+}

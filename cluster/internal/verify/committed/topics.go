@@ -1,0 +1,155 @@
+package committed
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The order of a topic is that of its turns. Each subscriber has a queue of what was published since its subscription.
+
+const topicOrder = "each subscriber gets each message once, in the topic's order"
+
+// ProbeMessage is reached for each message that a subscriber takes.
+const ProbeMessage = "a subscriber took a topic's message"
+
+// subscription identifies a subscriber within its topic.
+type subscription struct {
+	actor actors.ActorID
+	id    uint64
+}
+
+// subscriber is what a subscription has yet to get.
+type subscriber struct {
+	queue []*topicMessage
+	// handled is the newest message that it has not rejected.
+	handled uint64
+	// restored is set until it has passed the messages of its backup.
+	restored bool
+}
+
+type topicMessage struct {
+	number  uint64
+	payload []byte
+	// publisher made its send in the entry at index.
+	publisher actors.ActorID
+	index     uint64
+}
+
+// topicTurn records a turn of a topic, or its row in a backup.
+func (l *Log) topicTurn(r *Turn) {
+	name, t := r.Actor.Key, r.Message
+	from := actors.ActorID{Kind: t.GetCause().GetAtomic().GetFromKind(), Key: t.GetCause().GetAtomic().GetFromKey()}
+	if d := t.GetCause().GetDelivery(); d != nil {
+		from = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
+	}
+	request := &messages.Relation{}
+	switch {
+	case t.GetRejection() != nil:
+	case r.restored || r.ranBeforeBackup():
+		l.subscribersRestored(r)
+	case r.Method == protocol.TopicPublish && len(l.topics[name]) > 0:
+		l.published(r)
+	case r.Method == protocol.TopicSubscribe && proto.Unmarshal(r.payload, request) == nil:
+		l.subscribed(name, subscription{from, uint64(request.GetId())}, false)
+	case r.Method == protocol.TopicUnsubscribe && proto.Unmarshal(r.payload, request) == nil:
+		delete(l.topics[name], subscription{from, uint64(request.GetId())})
+	}
+}
+
+func (l *Log) subscribersRestored(r *Turn) {
+	for _, w := range r.Message.GetBuckets() {
+		if s := (&messages.TopicSubscriber{}); w.GetBucket() == protocol.SubscribersBucket && proto.Unmarshal(w.GetValue(), s) == nil {
+			l.subscribed(r.Actor.Key, subscription{actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, uint64(s.GetRelation())}, true)
+		}
+	}
+}
+
+func (l *Log) subscribed(name string, s subscription, restored bool) {
+	if l.topics[name] == nil {
+		l.topics[name] = map[subscription]*subscriber{}
+	}
+	if l.topics[name][s] == nil {
+		l.topics[name][s] = &subscriber{restored: restored}
+	}
+}
+
+func (l *Log) published(r *Turn) {
+	request, state := &messages.TopicMessage{}, &messages.TopicState{}
+	if proto.Unmarshal(r.payload, request) != nil || proto.Unmarshal(r.Message.GetState().GetWhole(), state) != nil {
+		l.violate(topicOrder, r, "has a request or a state that does not decode")
+	}
+	m := &topicMessage{state.GetNewest(), request.GetPayload(), r.Origin.Actor, r.Origin.Index}
+	for _, s := range l.topics[r.Actor.Key] {
+		s.queue = append(s.queue, m)
+	}
+}
+
+// mayLack reports whether the erasure of its publisher may have removed a message.
+func (l *Log) mayLack(m *topicMessage) bool {
+	at, erased := l.erasedAt[m.publisher]
+	return erased && m.index <= at
+}
+
+// messageTaken checks the turn of a topic's send to a subscriber.
+func (l *Log) messageTaken(r *Turn) {
+	name := r.Origin.Actor.Key
+	h := protocol.ParseTopicHeader(r.request.GetCorrelationId())
+	s := l.topics[name][subscription{r.Actor, h.Relation}]
+	why := r.Message.GetRejection()
+	if !l.stillRelated(r, relationKey{protocol.TopicsBucket, name}, h.Relation) || why.GetCode() == protocol.TakenBack {
+		return
+	}
+	switch ofBackup := r.Origin.Index == 0; {
+	case s == nil && !ofBackup:
+		l.violate(topicOrder, r, "takes a message of %s, which has no such subscriber", name)
+		return
+	case s == nil:
+		return // a sample of a backup lacks the topic
+	case h.Previous != 0 && h.Previous != s.handled:
+		if !ofBackup && changesActor(withoutRejectionEffects(r.Message)) {
+			l.violate(topicOrder, r, "handles message %d of %s without message %d", h.Number, name, h.Previous)
+		}
+		return
+	case why == nil:
+		s.handled = h.Number
+	}
+	if s.restored && (len(s.queue) == 0 || h.Number < s.queue[0].number) {
+		return
+	}
+	i := slices.IndexFunc(s.queue, func(m *topicMessage) bool { return m.number >= h.Number || !l.mayLack(m) })
+	switch {
+	case i < 0 || s.queue[i].number > h.Number:
+		l.violate(topicOrder, r, "takes message %d of %s again", h.Number, name)
+	case s.queue[i].number < h.Number:
+		l.violate(topicOrder, r, "takes message %d of %s, but lacks message %d", h.Number, name, s.queue[i].number)
+	case !bytes.Equal(s.queue[i].payload, r.request.GetPayload()):
+		l.violate(topicOrder, r, "takes another message %d of %s than was published", h.Number, name)
+	}
+	s.queue, s.restored = s.queue[i+1:], false
+	l.World.Reached(ProbeMessage)
+}
+
+// openTopics describes a subscriber that lacks a message, or that its topic should have dropped; "" if there is none.
+func (l *Log) openTopics() string {
+	var open []string
+	for name, subscribers := range l.topics {
+		for id, s := range subscribers {
+			if !l.related(id.actor, relationKey{protocol.TopicsBucket, name}, id.id) {
+				open = append(open, fmt.Sprintf("the topic %s still has %s, whose subscription has ended", name, id.actor))
+			} else if i := slices.IndexFunc(s.queue, func(m *topicMessage) bool { return !l.mayLack(m) }); i >= 0 {
+				open = append(open, fmt.Sprintf("%s lacks message %d of the topic %s", id.actor, s.queue[i].number, name))
+			}
+		}
+	}
+	if len(open) == 0 || (l.Stranded != nil && slices.ContainsFunc(l.OpenWork(), l.Stranded)) {
+		return ""
+	}
+	return slices.Min(open)
+}

@@ -1,0 +1,50 @@
+package protocol
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Ask is a query that a turn asks of an actor.
+type Ask struct {
+	Kind, Key, Method string
+	Payload           []byte
+	// Reply is nil until the query has ended.
+	Reply *messages.Reply
+}
+
+// Same reports whether two asks have the same actor, method and request.
+func (a *Ask) Same(other *Ask) bool {
+	return a.Key == other.Key && a.Method == other.Method && a.Kind == other.Kind && bytes.Equal(a.Payload, other.Payload)
+}
+
+// Answers has what the earlier runs of a turn's handler have asked.
+type Answers struct {
+	Asks []*Ask
+	// Waits counts those runs.
+	Waits int
+}
+
+// With returns the answers after another run.
+func (a Answers) With(asks []*Ask) Answers {
+	if len(a.Asks) > 0 {
+		asks = append(a.Asks[:len(a.Asks):len(a.Asks)], asks...)
+	}
+	return Answers{Asks: asks, Waits: a.Waits + 1}
+}
+
+// UnansweredError is the cause of the error of a handler that needs answers. Its host gets them, and runs the handler
+// again with the same seed.
+type UnansweredError struct{ Asks []*Ask }
+
+func (*UnansweredError) Error() string { return "the turn waits for the answers of other actors" }
+
+// Unanswered returns the asks of the [UnansweredError] in err, or nil.
+func Unanswered(err error) []*Ask {
+	if e, ok := errors.AsType[*UnansweredError](err); ok {
+		return e.Asks
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package protocol
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The buckets in which an actor has its relations; see actors/relations.go. No user's bucket can have these names.
+const (
+	// TopicsBucket is keyed by the topics that the actor subscribes to.
+	TopicsBucket = "~topics"
+	// WatchedBucket and WatchersBucket are keyed by KIND/KEY.
+	WatchedBucket  = "~watched"
+	WatchersBucket = "~watchers"
+	// CountsBucket has one entry, under CountsKey: a messages.RelationCounts.
+	CountsBucket = "~counts"
+	CountsKey    = "relations"
+)
+
+// IsRelationBucket reports whether a bucket is one of those. Like timers, relations are not data that exports, feeds and
+// repairs copy: each has its other end at another actor.
+func IsRelationBucket(name string) bool { return strings.HasPrefix(name, "~") }
+
+// DataWrites returns the writes of a turn without those of relations, which sort last.
+func DataWrites(t *messages.Turn) []*messages.BucketWrite {
+	writes := t.GetBuckets()
+	for len(writes) > 0 && IsRelationBucket(writes[len(writes)-1].GetBucket()) {
+		writes = writes[:len(writes)-1]
+	}
+	return slices.Clip(writes)
+}
+
+// The commands with which every behavior maintains its relations. They run no user code, and need no state.
+const (
+	// WatchMethod and UnwatchMethod go from a watcher to the watched actor. WatchEndedMethod follows the last notice.
+	WatchMethod      = "(watch)"
+	UnwatchMethod    = "(unwatch)"
+	WatchEndedMethod = "(after notice)"
+	// FailingMethod takes the master's verdict on an actor, as a notice.
+	FailingMethod = "(failing)"
+	// ProbeMethod makes a subscriber acknowledge a batch again.
+	ProbeMethod = "(probe)"
+)
+
+// IsRelationMethod reports whether a method is one of those.
+func IsRelationMethod(name string) bool {
+	return strings.HasPrefix(name, "(") &&
+		slices.Contains([]string{WatchMethod, UnwatchMethod, WatchEndedMethod, FailingMethod, ProbeMethod}, name)
+}
+
+// NoticePrefix starts the correlation ID of a notice. The ID of its watch follows.
+const NoticePrefix = "\x00watch "
+
+// IsNotice reports whether a send, which may be nil, is a notice.
+func IsNotice(s *messages.Send) bool { return strings.HasPrefix(s.GetCorrelationId(), NoticePrefix) }
+
+// IsAboutRelation reports whether the runtime has made an actor's send, for a topic or a watch.
+func IsAboutRelation(s *messages.Send) bool {
+	return s.GetKind() == TopicKind || IsRelationMethod(s.GetMethod()) || IsNotice(s)
+}
+
+const (
+	// FailingTimer is set while an actor's watchers know it as failing, so that any master ends that state. Its payload is
+	// their notice.
+	FailingTimer = "~failing"
+	// FailingAfter is the number of failures from which an actor is failing.
+	FailingAfter = 3
+	// FailuresCountFor is the pause after which that count starts again.
+	FailuresCountFor = time.Minute
+	// RecoveredAfter is how long an actor must not fail to have recovered. It limits the notices about a flapping actor.
+	RecoveredAfter = 10 * time.Second
+)
+
+// IsOwnTimer reports whether a timer belongs to the runtime, and not to its actor's code.
+func IsOwnTimer(c *messages.TimerChange) bool { return IsExpiry(c) || c.GetName() == FailingTimer }

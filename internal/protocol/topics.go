@@ -1,0 +1,82 @@
+package protocol
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// TopicKind is the kind of the actors that run topics; see actors/internal/topic. The key is the topic's name.
+const TopicKind = "ringmaster-topic"
+
+// SubscribersBucket has a topic's messages.TopicSubscriber records.
+const SubscribersBucket = "topic-subscribers"
+
+// The methods of a topic that other packages use.
+const (
+	TopicSubscribe   = "Subscribe"
+	TopicUnsubscribe = "Unsubscribe"
+	TopicPublish     = "Publish"
+	// TopicAcknowledge ends a batch, and TopicReceipts those of a messages.TopicReceipts.
+	TopicAcknowledge = "Acknowledge"
+	TopicReceipts    = "Receipts"
+	// TopicContinue is the command with which a topic splits its work into turns.
+	TopicContinue = "Continue"
+	// TopicErase takes a messages.TopicErasure.
+	TopicErase = "Erase"
+	// TopicRoom is the query that rejects while the topic is full. TopicLags answers a messages.TopicPage.
+	TopicRoom = "Room"
+	TopicLags = "Lags"
+)
+
+const (
+	// TakenBack is the rejection code of a topic's failing message that had to make way for other sends.
+	TakenBack = "ringmaster_taken_back"
+	// DiscardedWithLag is the message of the rejection by which an operator also discards the subscriber's lag, if that fails too.
+	DiscardedWithLag = "discarded by an operator, with the failing messages behind it"
+	// EraseFromTopicsMethod is sent by an erased actor to each partition whose topics it may have used.
+	EraseFromTopicsMethod = "EraseFromTopics"
+)
+
+// ActorHash identifies a publisher or subscriber in its topic. It is stored, and must never change.
+func ActorHash(kind, key string) uint64 { return xxhash.Sum64String(kind + "/" + key) }
+
+// TopicHeader is the correlation ID of a topic's send to a subscriber, and of the answer.
+type TopicHeader struct {
+	// Relation is the ID of the subscription, and Batch counts its batches.
+	Relation, Batch uint64
+	// Number is that of the message. Previous is that of the one before it in the batch, or 0.
+	Number, Previous uint64
+	// Left counts the later messages of the batch.
+	Left uint64
+	// DiscardUntil is that of the messages.TopicSubscriber.
+	DiscardUntil uint64
+}
+
+func (h *TopicHeader) fields() [6]*uint64 {
+	return [...]*uint64{&h.Relation, &h.Batch, &h.Number, &h.Previous, &h.Left, &h.DiscardUntil}
+}
+
+// Alone reports whether a message is a whole batch. Its subscriber sends no acknowledgment, because the success of the
+// send says it all. Whoever delivers the send gives the topic a receipt.
+func (h *TopicHeader) Alone() bool { return h.Number != 0 && h.Previous == 0 && h.Left == 0 }
+
+// Encode returns the correlation ID.
+func (h *TopicHeader) Encode() string {
+	text := make([]byte, 0, 64)
+	for _, field := range h.fields() {
+		text = append(strconv.AppendUint(text, *field, 10), ' ')
+	}
+	return string(text[:len(text)-1])
+}
+
+// ParseTopicHeader reverses [TopicHeader.Encode]. Other text gives a header that fits no subscription.
+func ParseTopicHeader(text string) (h TopicHeader) {
+	for _, field := range h.fields() {
+		var number string
+		number, text, _ = strings.Cut(text, " ")
+		*field, _ = strconv.ParseUint(number, 10, 64)
+	}
+	return h
+}
