@@ -43,7 +43,7 @@ const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/sche
 	/v1/members/{name}/recommission /v1/events /v1/events/watch /v1/history /v1/history/node /v1/masterships /v1/dashboard/watch
 	/v1/dashboard/node /v1/rebalance /v1/rebalance/plan /v1/rebalance/apply /v1/rebalance/cancel /v1/upgrade /v1/upgrade/finalize
 	/v1/recover /v1/recover/copy /v1/recover/copies /v1/chaos /v1/chaos/nodes /v1/chaos/nodes/{name}/{fault} /v1/tasks /v1/tasks/node
-	/v1/erasures /v1/backup/program /v1/types
+	/v1/erasures /v1/topics /v1/backup/program /v1/types
 	/v1/failing /v1/failing/retry /v1/failing/discard /v1/backup/hold /v1/backup/release /v1/backup/rows /v1/restore /v1/restore/chunk
 	/v1/restore/state /v1/access/file /v1/certificates /v1/join-tokens /v1/join-tokens/revoke /v1/subscriptions /v1/subscriptions/show
 	/v1/work/pause /v1/work/resume /v1/dev/advance /v1/recover/transactions

@@ -105,7 +105,7 @@ func backlogAlerts(b *apitypes.Backlog) []apitypes.Alert {
 			Fix:     "list, retry or discard it: ringmaster failing",
 		})
 	}
-	const fix = "look for failing work ('ringmaster failing'), slow handlers and missing masters"
+	const fix = "look for failing work ('ringmaster failing'), full topics ('ringmaster topics'), slow handlers and missing masters"
 	if b.OverdueTimers > 0 {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "overdue_timers", Fix: fix,

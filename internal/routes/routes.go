@@ -192,6 +192,7 @@ var table = []Route{
 
 	{"GET /v1/tasks", View, "", "Lists the tasks that have not ended; their labels and errors need read_state."},
 	{"GET /v1/tasks/node", View, "", "Lists this node's tasks; other nodes request it."},
+	{"GET /v1/topics", View, "", "Lists topics, or the subscribers of one with their lag."},
 	{"GET /v1/failing", ReadState, "", "Lists failing timers, sends and tasks."},
 	{"POST /v1/failing/retry", Operate, "retry failing work", "Retries failing timers, sends and tasks now."},
 	{"POST /v1/failing/discard", Operate, "discard failing work", "Discards failing timers, sends and tasks."},
