@@ -69,7 +69,7 @@ var turnRules = map[ruleName]rule{
 	},
 	shared: {
 		"the change is not replicated, is not undone when the turn fails, and races with the turns of other actors",
-		"keep it in tx.State or in a bucket",
+		"keep it in tx.State or in a bucket; for a cache, use actors.NewDerived",
 	},
 	networkAndFiles: {
 		"it blocks the actor, is not undone if the turn fails, and is repeated if the turn runs again",

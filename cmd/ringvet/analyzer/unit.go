@@ -144,7 +144,8 @@ func (c *check) findHandlers() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 			}
 			c.addServiceHandlers(call, declared)
 			callee := calleeOf(c.TypesInfo, call)
-			if !isActors(callee, "On", "Read", "Upgrade", "OnActivate", "OnPassivate") && !isWorkflow(callee, "Define", "KeepVersion") {
+			inTurns := isActors(callee, "On", "Read", "Upgrade", "OnActivate", "OnPassivate", "NewDerived")
+			if !inTurns && !isWorkflow(callee, "Define", "KeepVersion") {
 				return true
 			}
 			for _, arg := range call.Args {

@@ -27,7 +27,7 @@ func (c *counts) add(n int) { c.n += n }
 func (c counts) sum() int   { return c.n }
 
 func shares(tx *actors.Tx[*pb.Room], m *pb.JoinRequest) (*pb.MembersReply, error) {
-	total = 1                  // want `a change of total in a turn: the change is not replicated, .*; keep it in tx.State or in a bucket \(.*#shared-variables\)`
+	total = 1                  // want `a change of total in a turn: the change is not replicated, .*; keep it in tx.State or in a bucket; for a cache, use actors.NewDerived \(.*#shared-variables\)`
 	total++                    // want `a change of total in a turn`
 	total += 2                 // want `a change of total in a turn`
 	names = append(names, "x") // want `a change of names in a turn`
