@@ -344,6 +344,7 @@ export interface Turn {
   events?: number;
   sends?: number;
   tasks?: number;
+  interactions?: string[];
   repair?: string;
   transaction?: { id?: string; actors: string[] };
   changes?: TurnChange[];
