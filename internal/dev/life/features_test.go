@@ -46,14 +46,17 @@ var features = []feature{
 	{"failing command", regularly, fail},
 	{transactionFeature, often, pay},
 	{localFeature, regularly, payWithinTag},
-	{"transaction of a timer", regularly, settleLater(app.SettleByTimer)},
-	{"transaction of a task", regularly, settleLater(app.SettleByTask)},
+	{"transaction of a timer", regularly, onceFinalized(settleLater(app.SettleByTimer))},
+	{"transaction of a task", regularly, onceFinalized(settleLater(app.SettleByTask))},
 	{"rejected transaction", regularly, payAndRefuse},
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
 	{"send with a reply", often, transfer},
 	{"rejected send", regularly, transferAndRefuse},
 	{"send to changing code", regularly, post},
+	{"ask and derived value", regularly, onceFinalized(confirm)},
+	{"topic", regularly, onceFinalized(announce)},
+	{"watch of an actor", regularly, onceFinalized(attend)},
 	{timerFeature, regularly, remind},
 	{"schedule", seldom, awaitTick},
 	{"task", regularly, charge},
@@ -137,12 +140,19 @@ func payAllBusy(u *use) error {
 	return u.commit(app.Settle, u.job(accounts[1:]...))
 }
 
-// settleLater returns a feature whose command leaves its transaction to a timer or a task. Before the upgrade, it only makes a deposit.
-func settleLater(command app.Command) func(*use) error {
+// onceFinalized returns a feature that only makes a deposit until the cluster has the newest feature level.
+func onceFinalized(run func(*use) error) func(*use) error {
 	return func(u *use) error {
 		if !u.workload.life.finalized.Load() {
 			return deposit(u)
 		}
+		return run(u)
+	}
+}
+
+// settleLater returns a feature whose command leaves its transaction to a timer or a task.
+func settleLater(command app.Command) func(*use) error {
+	return func(u *use) error {
 		accounts := u.accounts(2)
 		u.expect(accounts[0], "/set", 0)
 		u.expectPayment("", accounts)
@@ -283,6 +293,29 @@ func post(u *use) error {
 	return u.commit(app.Post, u.job(accounts[1]))
 }
 
+func confirm(u *use) error {
+	accounts := u.accounts(2)
+	u.expect(accounts[0], "/debit", -u.amount)
+	u.expect(accounts[1], "/credit0", u.amount)
+	u.expect(accounts[0], "/confirmed", 0)
+	return u.commit(app.Confirm, u.job(accounts[1]))
+}
+
+func announce(u *use) error {
+	accounts := u.accounts(2)
+	u.expect(accounts[0], "/debit", -u.amount)
+	u.expect(accounts[1], "/subscribed", 0)
+	u.expect(accounts[1], "/heard", u.amount)
+	return u.commit(app.Announce, u.job(accounts[1]))
+}
+
+func attend(u *use) error {
+	account := u.account()
+	u.expect(account, "/entered", 0)
+	u.expect(account, "/left", 0)
+	return u.commit(app.Attend, u.job())
+}
+
 func remind(u *use) error {
 	accounts := u.accounts(2)
 	u.expect(accounts[0], "/set", 0)
@@ -396,10 +429,15 @@ func describe(u *use) error {
 	return u.commit(app.Describe, &pb.Job{Text: secretOf(u.id)})
 }
 
-// enroll spreads personal data: to a profile, to a run with a map and a child, and to the rejection of a transaction.
+// enroll spreads personal data: to a profile, to a topic, to a run with a map and a child, and to the rejection of a transaction.
 func enroll(u *use) error {
 	if err := describe(u); err != nil {
 		return err
+	}
+	if u.workload.life.finalized.Load() {
+		if _, err := u.call(app.Share, u.key(), u.job()); err != nil {
+			return err
+		}
 	}
 	if _, err := u.call(app.Apply, u.account(), u.job(u.key())); refused(err) != nil {
 		return refused(err)

@@ -107,7 +107,7 @@ func (r Release) account() *actors.Behavior {
 	if r.Number%2 == 1 {
 		options = append(options, actors.Index("balance"))
 	}
-	return actors.Define(Accounts, options...)
+	return actors.Define(Accounts, append(options, accountRelations()...)...)
 }
 
 // book records an effect. One that happens twice shows in the entry.

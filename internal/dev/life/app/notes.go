@@ -62,7 +62,7 @@ func (r Release) profile() *actors.Behavior {
 			return nil
 		}))
 	}
-	return actors.Define(Profiles, options...)
+	return actors.Define(Profiles, append(options, profileRelations()...)...)
 }
 
 func visit() *actors.Behavior {
