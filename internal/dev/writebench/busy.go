@@ -53,13 +53,14 @@ func startBusy(r *run, call func(ctx context.Context, key string, steps number) 
 
 var work = actors.NewCommand[number, number]("busy", "Work")
 
-// busyNode runs this program as a node with the slow handler, and the kinds of worker.go and contention.go. Each call of the handler
+// busyNode runs this program as a node with the slow handler, and the kinds of the other files. Each call of the handler
 // changes the state, and is synced to disk.
 func busyNode() {
-	cmd.Main(remoteSteps(), cell(), actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
-		tx.State.Value++
-		return wrapperspb.UInt64(compute(steps.GetValue())), nil
-	})))
+	cmd.Main(remoteSteps(), cell(), player(),
+		actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
+			tx.State.Value++
+			return wrapperspb.UInt64(compute(steps.GetValue())), nil
+		})))
 }
 
 var busyRingmaster = &system{name: "Ringmaster", start: func(ctx context.Context, o options, c *cluster) (err error) {

@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/netip"
 	"os"
+	"strconv"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -47,11 +49,18 @@ func (addresses fixedMembers) cluster(own string, kinds ...*virtual.Kind) *virtu
 	return virtual.New(s, virtual.Configure("bench", addresses, disthash.New(), listen, virtual.WithKinds(kinds...)))
 }
 
-// protoactorMember runs this program as a member whose virtual actors have the slow handler, and keep no state.
+// protoactorMember runs this program as a member whose virtual actors have the slow handler or ask another, and keep no state.
 func protoactorMember(own string, all fixedMembers) {
 	all.cluster(own, virtual.NewKind("busy", actor.PropsFromFunc(func(ctx actor.Context) {
-		if steps, ok := ctx.Message().(number); ok {
-			ctx.Respond(wrapperspb.UInt64(compute(steps.GetValue())))
+		switch m := ctx.Message().(type) {
+		case number:
+			ctx.Respond(wrapperspb.UInt64(compute(m.GetValue())))
+		case text:
+			// The asked grains ask none, because a grain blocks while it waits.
+			asked := "asked" + strconv.Itoa(rand.IntN(askedPlayers))
+			if reply, err := virtual.GetCluster(ctx.ActorSystem()).Request(asked, "busy", wrapperspb.UInt64(0)); err == nil {
+				ctx.Respond(reply)
+			}
 		}
 	}))).StartMember()
 	fmt.Println(memberReady)
@@ -79,16 +88,30 @@ func startProtoactor(ctx context.Context, _ options, c *cluster) error {
 	})
 }
 
-func computeOnProtoactor(r *run) error {
+// dialProtoactor returns a function that calls a grain.
+func dialProtoactor(r *run) func(key string, request any) error {
 	conn := fixedMembers(r.addresses).cluster("127.0.0.1:0")
 	conn.StartClient()
 	r.closeLater(func() { conn.Remote.Shutdown(false) })
-	startBusy(r, func(_ context.Context, key string, steps number) error {
-		reply, err := conn.Request(key, "busy", steps)
+	return func(key string, request any) error {
+		reply, err := conn.Request(key, "busy", request)
 		if _, ok := reply.(number); err == nil && !ok {
 			return fmt.Errorf("%s answered with %T", key, reply)
 		}
 		return err
+	}
+}
+
+func computeOnProtoactor(r *run) error {
+	call := dialProtoactor(r)
+	startBusy(r, func(_ context.Context, key string, steps number) error { return call(key, steps) })
+	return nil
+}
+
+func askOnProtoactor(r *run) error {
+	call := dialProtoactor(r)
+	r.startBlocking(func(context.Context, int) error {
+		return call(strconv.Itoa(r.randomKey()), wrapperspb.String(r.randomValue()))
 	})
 	return nil
 }

@@ -58,6 +58,9 @@ var unarchived = &client{"unarchived", "without an archive", scheduledRingmaster
 // transfer is also what the client "one-receiver" is compared with.
 var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(load.Accounts{}), etcdTransfer}
 
+// withoutAsk is what the client "ask" is compared with.
+var withoutAsk = &client{"no-ask", "without the ask", busyRingmaster, writes, onPlayers(write), nil}
+
 var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
 
 // clients are those that a row can name.
@@ -82,6 +85,10 @@ var clients = byName(
 	&client{"wide-tagged", "Go, a transaction of eight with one tag", busyRingmaster, cells, onCells(1, changeEight), nil},
 	&client{"together", "Go, a write and a read of eight", busyRingmaster, cells, onCells(0, readEight), nil},
 	&client{"hot-send", "Go, a send to one actor", busyRingmaster, cells, onCells(0, sendToHotCell), nil},
+	withoutAsk,
+	&client{"ask", "Go, a write with an ask", busyRingmaster, writes, onPlayers(consult), withoutAsk},
+	&client{"protoactor-ask", "Proto.Actor, a grain that asks another", protoactor, writes, askOnProtoactor, nil},
+	&client{"topic", "Go, paced writes beside a topic", busyRingmaster, cells, announceToAll, nil},
 	&client{"postgres", "PostgreSQL", postgres, transfers, transferSQL, nil},
 	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
 	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
