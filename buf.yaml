@@ -18,11 +18,11 @@ lint:
     # Users import both files as ringmaster/NAME.proto.
     DIRECTORY_SAME_PACKAGE: [messages/ringmaster]
     # Methods of actors often return their state.
-    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
-    RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
-    # A service that was written for Proto.Actor keeps its names, and a live query takes the
-    # request of its query.
-    RPC_REQUEST_STANDARD_NAME: [examples/protoactor, examples/shop]
+    RPC_REQUEST_RESPONSE_UNIQUE: [examples/factory, examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
+    RPC_RESPONSE_STANDARD_NAME: [examples/factory, examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
+    # A service that was written for Proto.Actor keeps its names, a live query takes the
+    # request of its query, and a watcher's command takes a Notice.
+    RPC_REQUEST_STANDARD_NAME: [examples/factory, examples/protoactor, examples/shop]
     SERVICE_SUFFIX: [examples/protoactor]
 breaking:
   # What was written stays readable: logs on disk and nodes of the version before

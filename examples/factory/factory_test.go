@@ -1,0 +1,53 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+	pb "github.com/ringmaster/ringmaster/examples/factory/factorypb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+)
+
+func TestLineEscalatesAfterThreeResets(t *testing.T) {
+	w := actorstest.New(t, behaviors()...)
+	if _, err := pb.PlantOpenCommand.Call(t.Context(), w, "north", &pb.Job{Line: "a", Material: glue}); err != nil {
+		t.Fatal(err)
+	}
+	var last *pb.Line
+	for range 600 {
+		w.Settle()
+		if l := actorstest.State[*pb.Line](w, actors.ActorID{Kind: pb.LineActorKind, Key: "a"}); l.Material == glue {
+			last = l
+		}
+		w.Advance(100 * time.Millisecond)
+	}
+	if last.GetResets() != 3 || !strings.Contains(last.GetCause(), "the machine is stuck") {
+		t.Errorf("the line gave up as {%v}, want three resets and the panic", last)
+	}
+	p := actorstest.State[*pb.Plant](w, actors.ActorID{Kind: pb.PlantActorKind, Key: "north"})
+	m := actorstest.State[*pb.Machine](w, actors.ActorID{Kind: pb.MachineActorKind, Key: "a"})
+	if p.Escalations != 1 || m.Material != steel || m.Parts != 1 {
+		t.Errorf("got the plant {%v} and the machine {%v}, want one escalation and one part of steel", p, m)
+	}
+}
+
+func TestBreakdownsInSimulations(t *testing.T) {
+	testkit.Slow(t)
+	sim.TestScenario(t, 2, breakdowns, behaviors()...)
+}
+
+func TestBreakdownsUnderChaos(t *testing.T) {
+	testkit.Slow(t)
+	dir := t.TempDir()
+	program := filepath.Join(dir, "factory")
+	testkit.BuildAt(t, "examples/factory", program)
+	out := testkit.Execute(t, dir, program, "chaos", "--nodes", "3", "--duration", "5s", "--fault", "kill", "--report", "-")
+	if !strings.Contains(out, "1 invariant held") {
+		t.Errorf("the invariant was not checked:\n%s", out)
+	}
+}
