@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
 
@@ -28,6 +27,7 @@ func All() []*Lab {
 		{"split", "Network splits", 5, 6, 5, split},
 		{"supervision", "Supervision", 3, 4, 3, supervision},
 		{"linearizability", "Linearizability", 3, 1, 3, linearizability},
+		{"escalation", "Supervision trees", 3, 4, 3, escalation},
 	}
 }
 
@@ -68,7 +68,7 @@ func (l *Lab) Run(seed uint64) (*Recording, error) {
 	s := &stage{recording: &Recording{}, behavior: kitchen()}
 	result := sim.Run(sim.Config{
 		Seed: seed, Nodes: l.nodes, Partitions: l.partitions, Replicas: l.replicas, SeparateLogs: true,
-		Behaviors: []*actors.Behavior{s.behavior}, OpsMax: 1 << 30,
+		Behaviors: append(factory(), s.behavior), OpsMax: 1 << 30,
 	}, func(w *sim.World) {
 		s.w = w
 		s.form()

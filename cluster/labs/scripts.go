@@ -256,6 +256,39 @@ func supervision(s *stage) {
 	s.close()
 }
 
+// escalation lets a failure climb a supervision tree, and kills the supervisor's node on the way.
+func escalation(s *stage) {
+	s.say("3 nodes form a cluster with 4 partitions")
+	s.startClients(4)
+	c := s.w.Client()
+	c.Typical()
+	var next uint64
+	tellUntil := func(last string) {
+		s.until(func() bool {
+			line, _ := readLog.Call(c.Context(), c, factoryKey, wrapperspb.UInt64(next)) // the next round repeats a failed call
+			if line.GetValue() != "" {
+				s.say("%s", line.GetValue())
+				next++
+			}
+			return line.GetValue() == last
+		})
+	}
+
+	s.say("a plant starts and watches a line, and the line does the same with a machine; the material is glue")
+	if _, err := openPlant.Call(c.Context(), c, factoryKey, wrapperspb.String("glue")); err != nil {
+		s.say("the plant does not open: %v", err)
+	}
+	tellUntil(firstReset)
+
+	victim := s.w.MasterOf(ring.Partition("line", factoryKey, s.w.Table().GetPartitionCount()))
+	s.w.Crash(victim)
+	s.say("%s is killed; it ran the line", name(victim))
+	tellUntil(partMade)
+	s.w.Start(victim)
+	s.wait(3 * time.Second)
+	s.close()
+}
+
 func (s *stage) partition(key string) uint64 {
 	return ring.Partition("kitchen", key, s.w.Table().GetPartitionCount())
 }
