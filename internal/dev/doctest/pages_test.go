@@ -133,7 +133,7 @@ func (c command) server() bool { return server.MatchString(c.text) }
 
 // looking matches commands that only read, and whose answer may lag.
 var looking = regexp.MustCompile(strings.Join([]string{
-	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|tasks|failing$)\b`,
+	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|tasks|topics|failing$)\b`,
 	`^ringmaster (rebalance (status|plan)|subscription (list|show)|workflow (list|status|steps|versions))\b`,
 	`^ringmaster call \S+ (Balance|Get|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
 	`^ringmaster call .* --max-lag `,
