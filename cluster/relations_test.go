@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -58,7 +59,7 @@ func (n *neighbors) cure() {
 }
 
 func (n *neighbors) behavior() *actors.Behavior {
-	return actors.Define("person", actors.TurnLimit(2*patience),
+	return actors.Define("person", actors.TurnLimit(time.Hour),
 		actors.On(neighborDo, onNeighborDo),
 		actors.On(neighborHear, func(tx neighborTx, m gossipText) (gossipText, error) {
 			if tx.Actor().Key == "deaf" && m.GetValue() != "LOUD" && !n.cured.Load() {
@@ -106,10 +107,13 @@ func (n *neighbors) do(key, request string) {
 
 func (n *neighbors) awaitHeard(key, want string) {
 	n.t.Helper()
-	enough := func(got gossipText) bool { return len(got.GetValue()) >= len(want) }
-	got, err := neighborHeard.WaitUntil(within(n.t, patience), n.Node("n1").Client(), key, nil, enough)
-	if err != nil || got.GetValue() != want {
-		n.t.Fatalf("%s has heard %q, want %q: %v", key, got.GetValue(), want, err)
+	for heard := ""; heard != want; {
+		more := func(got gossipText) bool { return got.GetValue() != heard }
+		got, err := neighborHeard.WaitUntil(within(n.t, patience), n.Node("n1").Client(), key, nil, more)
+		heard = got.GetValue()
+		if err != nil || !strings.HasPrefix(want, heard) {
+			n.t.Fatalf("%s has heard %q, want %q: %v", key, heard, want, err)
+		}
 	}
 }
 
@@ -123,16 +127,17 @@ func (n *neighbors) awaitTopic(want apitypes.TopicView) (view apitypes.TopicsVie
 	return view
 }
 
-// All subscribers share one stream of sends, and the messages exceed its window.
+// All subscribers share one stream of sends, and the messages exceed its usual window. A failing message is taken back,
+// but a running one only widens the window, so the slow subscriber gets fewer.
 func TestSubscriberDelaysNoOther(t *testing.T) {
 	t.Parallel()
-	for _, laggard := range []string{"deaf", "slow"} {
+	for laggard, rounds := range map[string]uint64{"deaf": 12, "slow": 3} {
 		t.Run(laggard, func(t *testing.T) {
 			t.Parallel()
 			n := startNeighbors(t, func(cfg *Config) { cfg.Partitions = 1 })
 			n.do(laggard, "subscribe")
 			n.do("keen", "subscribe")
-			const rounds, messages = 12, 500
+			const messages = 500
 			var all string
 			for range rounds {
 				words := strings.Repeat("a b c d e ", messages/5)
@@ -140,7 +145,7 @@ func TestSubscriberDelaysNoOther(t *testing.T) {
 				all += strings.ReplaceAll(words, " ", "")
 				n.awaitHeard("keen", all)
 			}
-			const total = rounds * messages
+			total := rounds * messages
 			view := n.awaitTopic(apitypes.TopicView{Subscribers: 2, Behind: 1, Published: total, Stored: total})
 			if s := view.Subscribers[0]; s.Actor != "person/"+laggard || s.Lag != total {
 				t.Errorf("the first subscriber is %+v, want the laggard", s)
