@@ -422,6 +422,38 @@ func TestErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
 	}
 }
 
+// Each restore copies the stored reply to all new partitions that overlap an old one with it.
+func TestErasureReachesRepliesThatRestoresHaveCopied(t *testing.T) {
+	t.Parallel()
+	start := func(partitions int) *eraser {
+		e := startEraser(t, 1, func(cfg *Config) { cfg.Partitions, cfg.Replicas = partitions, 1 })
+		waitFor(t, "feature level 5", func() bool { return ring.Finalized(e.Node("n1").engine.Table()) > ring.Level4 })
+		return e
+	}
+	e := start(2)
+	for key, name := range map[string]string{"alice": marker, "bob": "bob"} {
+		_, err := e.save(key, name, 0)
+		e.must(err)
+	}
+	for _, partitions := range []int{3, 5} {
+		path := backupOf(t, e.Local)
+		e = start(partitions)
+		_, err := operatorOf(t, e.Local).Restore(t.Context(), RestoreConfig{Path: path})
+		e.must(err)
+	}
+
+	e.erase("alice")
+	e.awaitPending()
+	e.awaitPending() // the first status may have asked a receiver before the erasure's send arrived
+	if reply, err := e.save("bob", "bob", 0); reply.GetValue() != "bob" {
+		t.Errorf("the retry of another actor's command: %v, %v", reply, err)
+	}
+	e.must(e.Kill())
+	if found := e.found(""); len(found) > 0 {
+		t.Errorf("the marker is in %v", found)
+	}
+}
+
 func TestErasureRejectsBadRequests(t *testing.T) {
 	t.Parallel()
 	e := startEraser(t, 1, func(cfg *Config) { cfg.Dir = "" })

@@ -27,7 +27,9 @@ func (r *restore) planPartitions(ctx context.Context, survey *repartition.Survey
 		return fmt.Errorf("cannot restore into %d partitions: %w; create a cluster with --partitions %d, like the backup",
 			r.count, err, own)
 	}
-	return nil
+	table, err := r.o.table(ctx)
+	r.plan.NotesCopies = feature.ErasedRejections.Finalized(table)
+	return err
 }
 
 // planTime prepares the reset of the time.

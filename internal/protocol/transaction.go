@@ -69,7 +69,12 @@ func TopicNotes(kindTag uint32) []byte {
 	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), uint16(rejectionNotesMax+1+kindTag%rejectionNotesMax))
 }
 
-// IsRejectionNotes reports whether a name comes from RejectionNotes, OldRejectionNotes or TopicNotes.
+// CopyNotes is RejectionNotes for the partitions to which a restore has copied stored replies of this partition's actors.
+func CopyNotes() []byte {
+	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), 2*rejectionNotesMax+1)
+}
+
+// IsRejectionNotes reports whether a name comes from RejectionNotes, OldRejectionNotes, TopicNotes or CopyNotes.
 func IsRejectionNotes(client string) bool {
 	return len(client) == len(rejectionNotesPrefix)+2 && strings.HasPrefix(client, rejectionNotesPrefix)
 }

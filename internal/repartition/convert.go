@@ -50,10 +50,14 @@ type conversion struct {
 	queues map[queueID]movedQueue
 	// lockedTasks has the new numbers of the tasks of actors with prepared turns.
 	lockedTasks map[lockedTask]uint64
+	// notesCopies is Plan.NotesCopies. notedCopiesOf is the last old partition whose targets have got those notes.
+	notesCopies   bool
+	notedCopiesOf uint64
 }
 
 func newConversion(p *Plan, sources, targets span, emit func(*messages.BackupChunk) error) *conversion {
 	c := &conversion{survey: p.survey, causes: p.causes, from: p.from, to: p.to, sources: sources, first: targets.first}
+	c.notesCopies = p.NotesCopies
 	c.lockedTasks = map[lockedTask]uint64{}
 	// The targets of one source fill their chunks at the same time.
 	chunkBytes := min(max(bufferBytes/int(p.to/p.from+1), chunkBytesMin), chunkBytesMax)
@@ -190,6 +194,10 @@ func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
 	if protocol.IsRejectionNotes(p.Client) {
 		c.rejectionNotes(p.Client, s)
 		return nil
+	}
+	if c.notesCopies && len(c.near) > 1 && c.notedCopiesOf != c.old {
+		c.notedCopiesOf = c.old
+		c.rejectionNotes(string(protocol.CopyNotes()), &messages.SessionRow{Answers: []*messages.Answer{{Sequence: c.old}}})
 	}
 	c.report.Sessions++
 	for _, t := range c.near {

@@ -10,7 +10,7 @@
 //	send                   is dropped if its receiver has it, else gets a new number, in order
 //	session of sends       is dropped, because all streams start again; also that of atomic sends
 //	prepared turn          follows the actor's key if it is committed, else is dropped; see transactions.go
-//	other session          names no actor, so it is copied to every overlapping partition
+//	other session          names no actor, so it is copied to every overlapping partition, with a note for erasures
 //	event                  follows the actor's key and keeps its ID; see subscriptions.go for the order
 //	subscription           gets one cursor in each new partition
 //

@@ -44,6 +44,9 @@ func (r *Report) add(o *Report) {
 
 // Plan converts a backup to a number of partitions. Its methods are safe for concurrent use.
 type Plan struct {
+	// NotesCopies adds protocol.CopyNotes, by which erasures find the copies of stored replies. It needs feature level 5.
+	NotesCopies bool
+
 	survey   *Survey
 	from, to uint64
 	// causes is the result of Survey.committedCauses.

@@ -44,26 +44,37 @@ type Erased struct {
 // Add adds an erasure. Entries must be added in order.
 func (e *Erased) Add(id actors.ActorID, index uint64) {
 	if e.byID == nil {
-		e.byID, e.byTag = map[actors.ActorID]uint64{}, map[uint32]uint64{}
+		e.byID = map[actors.ActorID]uint64{}
 	}
-	e.byID[id], e.byTag[ActorTag(id.Kind, id.Key)], e.byTag[unknownActor] = index, index, index
+	e.byID[id] = index
+	e.addTag(ActorTag(id.Kind, id.Key), index)
 }
 
-// The methods of sends from an erased actor to partitions whose transactions it may have rejected.
+func (e *Erased) addTag(tag uint32, index uint64) {
+	if e.byTag == nil {
+		e.byTag = map[uint32]uint64{}
+	}
+	e.byTag[tag], e.byTag[unknownActor] = index, index
+}
+
+// The methods of sends from an erased actor to partitions whose stored answers may have its data.
 const (
 	// EraseRejectionsMethod erases the rejections that name the sender as their origin.
 	EraseRejectionsMethod = "EraseRejections"
 	// EraseAllRejectionsMethod erases all rejections, because those from before level 5 have no origin.
 	EraseAllRejectionsMethod = "EraseAllRejections"
+	// EraseCopiesMethod erases the sender's own answers, which a restore into another number of partitions has copied.
+	EraseCopiesMethod = "EraseCopies"
 )
 
-// ErasesRejections reports whether a method is one of those two.
-func ErasesRejections(kind, method string) bool {
-	return kind == actors.SubscriptionKind && (method == EraseRejectionsMethod || method == EraseAllRejectionsMethod)
+// ErasesAnswers reports whether a method is one of those.
+func ErasesAnswers(kind, method string) bool {
+	return kind == actors.SubscriptionKind &&
+		(method == EraseRejectionsMethod || method == EraseAllRejectionsMethod || method == EraseCopiesMethod)
 }
 
-// Erases reports whether a turn erases its actor, or rejections.
-func Erases(t *messages.Turn) bool { return t.Erasure != nil || ErasesRejections(t.Kind, t.Method) }
+// Erases reports whether a turn erases its actor, or answers.
+func Erases(t *messages.Turn) bool { return t.Erasure != nil || ErasesAnswers(t.Kind, t.Method) }
 
 // AddTurn is Add for a turn that Erases.
 func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
@@ -71,15 +82,19 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 		e.Add(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, index)
 		return
 	}
-	if t.GetMethod() == EraseAllRejectionsMethod {
-		e.allRejections = index
-		return
-	}
-	if e.byOrigin == nil {
-		e.byOrigin = map[uint32]uint64{}
-	}
 	d := t.GetCause().GetDelivery()
-	e.byOrigin[ActorTag(d.GetFromKind(), d.GetFromKey())] = index
+	sender := ActorTag(d.GetFromKind(), d.GetFromKey())
+	switch t.GetMethod() {
+	case EraseAllRejectionsMethod:
+		e.allRejections = index
+	case EraseCopiesMethod:
+		e.addTag(sender, index)
+	default:
+		if e.byOrigin == nil {
+			e.byOrigin = map[uint32]uint64{}
+		}
+		e.byOrigin[sender] = index
+	}
 }
 
 // upTo returns the newest entry that erases an answer with a tag and a rejection; 0 if there is none.
@@ -92,7 +107,7 @@ func (e *Erased) upTo(actor uint32, why *messages.Rejection) uint64 {
 }
 
 // Empty reports whether the set erases nothing.
-func (e *Erased) Empty() bool { return len(e.byID)+len(e.byOrigin) == 0 && e.allRejections == 0 }
+func (e *Erased) Empty() bool { return len(e.byTag)+len(e.byOrigin) == 0 && e.allRejections == 0 }
 
 // Forget removes the erasures up to an entry.
 func (e *Erased) Forget(index uint64) {

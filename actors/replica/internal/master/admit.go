@@ -101,8 +101,8 @@ func (m *Master) admitTurn(t *turn) {
 		m.endSend(id, t, why)
 		return
 	}
-	if t.Delivery != nil && apply.ErasesRejections(id.Kind, c.GetMethod()) {
-		m.eraseRejections(t)
+	if t.Delivery != nil && apply.ErasesAnswers(id.Kind, c.GetMethod()) {
+		m.eraseAnswers(t)
 		return
 	}
 	if t.Delivery != nil && id.Kind == actors.SubscriptionKind && c.GetMethod() == protocol.EraseFromTopicsMethod {

@@ -29,6 +29,7 @@ func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 		}
 	}
 	e.Sends = append(e.Sends, rc.sendsToEraseRejections(a)...)
+	e.Sends = append(e.Sends, rc.sendsToEraseCopies(a)...)
 	e.Sends = append(e.Sends, rc.sendsToEraseFromTopics(a)...)
 	// Events are erased up to an entry, so the events of the actor's next turn need a later entry.
 	b := rc.pipeline.open

@@ -103,12 +103,7 @@ func (rc *recorder) sendsToEraseRejections(a *activation) (sends []*messages.Sen
 	if !rc.env.Writes(feature.ErasedRejections) {
 		return nil
 	}
-	notes := rc.sessions.get(a.pt, notesSession(a.ID))
-	if notes.unreadable != nil {
-		rc.env.Logger.Warn("damaged data hides which transactions an erased actor has rejected; their replies stay until they expire",
-			"partition", a.pt.Number, "error", notes.unreadable)
-	}
-	for _, p := range slices.Sorted(maps.Keys(maps.Collect(notes.Answers.All))) {
+	for _, p := range rc.notedPartitions(a.pt, notesSession(a.ID)) {
 		sends = append(sends, sendToPartition(p, apply.EraseRejectionsMethod))
 	}
 	if table := rc.env.Table(); mayHaveOldRejections(table) && rc.addNote(a.pt, protocol.OldRejectionNotes(), sentToAll) {
@@ -119,13 +114,38 @@ func (rc *recorder) sendsToEraseRejections(a *activation) (sends []*messages.Sen
 	return sends
 }
 
+// sendsToEraseCopies is step 3 for the answers that a restore has copied. The restore has written their notes.
+func (rc *recorder) sendsToEraseCopies(a *activation) (sends []*messages.Send) {
+	if !rc.env.Writes(feature.ErasedRejections) {
+		return nil
+	}
+	for _, p := range rc.notedPartitions(a.pt, protocol.CopyNotes()) {
+		if p != a.pt.Number {
+			sends = append(sends, sendToPartition(p, apply.EraseCopiesMethod))
+		}
+	}
+	return sends
+}
+
+// notedPartitions returns the sorted partitions in a session of notes. If that is damaged, it returns all.
+func (rc *recorder) notedPartitions(pt *apply.Partition, client []byte) (partitions []uint64) {
+	notes := rc.sessions.get(pt, client)
+	if notes.unreadable == nil {
+		return slices.Sorted(maps.Keys(maps.Collect(notes.Answers.All)))
+	}
+	for p := range uint64(rc.env.Table().GetPartitionCount()) {
+		partitions = append(partitions, p+1)
+	}
+	return partitions
+}
+
 // sendToPartition uses the kind of subscriptions, whose keys can name a partition.
 func sendToPartition(partition uint64, method string) *messages.Send {
 	return &messages.Send{Kind: actors.SubscriptionKind, Key: ring.CursorKey(partition, ""), Method: method}
 }
 
-// eraseRejections takes step 4. It waits for the transactions from before the erasure, whose rejections may be on their way.
-func (m *Master) eraseRejections(t *turn) {
+// eraseAnswers takes step 4. It waits for the transactions from before the erasure, whose rejections may be on their way.
+func (m *Master) eraseAnswers(t *turn) {
 	if !m.dedup.check(t) {
 		return
 	}

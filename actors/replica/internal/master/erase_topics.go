@@ -45,11 +45,8 @@ func (rc *recorder) sendsToEraseFromTopics(a *activation) (sends []*messages.Sen
 	if !rc.env.Writes(feature.Relations) {
 		return nil
 	}
-	notes := rc.sessions.get(a.pt, topicNotes(a.ID.Kind))
-	for p := range uint64(rc.env.Table().GetPartitionCount()) {
-		if notes.unreadable != nil || notes.Answers.Get(p+1) != nil {
-			sends = append(sends, sendToPartition(p+1, protocol.EraseFromTopicsMethod))
-		}
+	for _, p := range rc.notedPartitions(a.pt, topicNotes(a.ID.Kind)) {
+		sends = append(sends, sendToPartition(p, protocol.EraseFromTopicsMethod))
 	}
 	return sends
 }
