@@ -9,6 +9,10 @@ import (
 // This file decodes the usual forms of sends and their deliveries. A topic has one of each per subscriber and message.
 
 func (p *partDecoder) send(data []byte, t *messages.Turn) error {
+	var previous *messages.Send
+	if n := len(t.Sends); n > 0 {
+		previous = t.Sends[n-1]
+	}
 	s := &messages.Send{}
 	t.Sends = append(t.Sends, s)
 	return orKnown(eachField(data, func(tag, number uint64, value []byte) error {
@@ -23,6 +27,8 @@ func (p *partDecoder) send(data []byte, t *messages.Turn) error {
 			s.Key = string(value)
 		case tag == 5<<3|length:
 			s.Method = p.name(value)
+		case tag == 6<<3|length && bytes.Equal(value, previous.GetPayload()):
+			s.Payload = previous.GetPayload() // the copies of a topic's message share their memory
 		case tag == 6<<3|length:
 			s.Payload = bytes.Clone(value) // an undelivered send must not keep its whole entry in memory
 		case tag == 7<<3|length && s.IfRejected == nil:

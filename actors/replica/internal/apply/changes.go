@@ -32,6 +32,8 @@ type changes struct {
 	ops      opList
 	sends    map[uint64]uint64
 	emitted  []emitted
+	// newSends has the new, undelivered sends by their receiving partition.
+	newSends map[uint64][]newSend
 	// lostSessions are the changed sessions whose rows are damaged.
 	lostSessions map[string]bool
 	// lastSession is the session of the newest turn: the next turn often has the same client.
@@ -191,8 +193,7 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 		c.timer(id, change)
 	}
 	for _, s := range t.GetSends() {
-		c.sends[s.GetPartition()] = max(c.sends[s.GetPartition()], s.GetSequence())
-		c.ops.create(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), SendOf(id, s)))
+		c.send(id, s)
 	}
 	c.taskEffects(id, t)
 }
@@ -222,14 +223,6 @@ func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 		}))
 		c.emitted = append(c.emitted, emitted{Position{index, number}, time, measured})
 		number++
-	}
-}
-
-// delivered removes the rows of delivered sends, one by one: many range deletions are
-// expensive in Pebble's memory. Most of the rows were not written yet, and never will be.
-func (c *changes) delivered(d *messages.Delivered) {
-	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
-		c.ops.remove(rows.SendKey(c.space, d.GetPartition(), n))
 	}
 }
 
@@ -278,13 +271,4 @@ func Patch(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta,
 	state, err := rows.ApplyDelta(before.GetState(), d)
 	shared.Invariant(err == nil, "%s: %v", id, err)
 	return state
-}
-
-// SendOf is a send with its sender, as it is stored.
-func SendOf(from actors.ActorID, s *messages.Send) *messages.Send {
-	return &messages.Send{
-		Partition: s.GetPartition(), Sequence: s.GetSequence(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
-		Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), FromKind: from.Kind, FromKey: from.Key,
-		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(), Rejection: s.GetRejection(),
-	}
 }

@@ -115,6 +115,7 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 	count := g.actors + 2*len(g.parts)
 	for _, c := range g.parts {
 		if c != nil {
+			c.finishSends()
 			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks)
 		}
 	}

@@ -205,6 +205,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.sessions)
 	clear(c.tasks)
 	clear(c.prepared)
+	clear(c.newSends)
 	c.ops.removeRange(rows.SpaceSpan(c.space))
 	c.discarded = true
 	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
