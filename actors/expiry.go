@@ -76,10 +76,11 @@ func (a *Activation) expire(timer *messages.Timer, now time.Time) (e Effects, er
 		a.adjustExpiry(&e, now)
 		return e, nil
 	}
-	if err := a.Deletable(); err != nil {
+	last, err := a.planRemoval(causeExpired)
+	if err != nil {
 		return Effects{}, err
 	}
-	return a.remove(causeExpired), nil
+	return a.removeWith(causeExpired, last), nil
 }
 
 // setExpiry sets the timer, or removes it if it is nil.

@@ -214,6 +214,12 @@ func (t *turn) CorrelationID() string {
 func (a *Activation) Delete() Effects { return a.remove(causeDeleted) }
 
 func (a *Activation) remove(cause string) Effects {
+	last, _ := a.lastSends(cause) // Deletable has reported the error
+	return a.removeWith(cause, last)
+}
+
+// removeWith is remove with the result of lastSends.
+func (a *Activation) removeWith(cause string, last []*messages.Send) Effects {
 	erase := cause == causeErased
 	e := Effects{Deleted: true, Erased: erase}
 	a.erased = a.erased || erase
@@ -225,7 +231,6 @@ func (a *Activation) remove(cause string) Effects {
 		}
 		a.canceled = append(a.canceled, e.Canceled...)
 	}
-	last, _ := a.lastSends(cause) // Deletable has reported the error
 	e.Sends = append(e.Sends, last...)
 	a.reset(&e, nil)
 	if a.broken {

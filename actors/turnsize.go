@@ -52,8 +52,14 @@ func (a *Activation) checkSize(m *Method, state, reply int, p *pendingEffects) e
 // Deletable is for the engine: it returns an error if the effects of [Activation.Delete] would not fit into a log
 // entry, or if the actor's relations can't be read.
 func (a *Activation) Deletable() error {
-	last, err := a.lastSends(causeDeleted)
-	return cmp.Or(a.checkDeletionSize("the deletion", sizeOf(last)), err)
+	_, err := a.planRemoval(causeDeleted)
+	return err
+}
+
+// planRemoval is Deletable, and also returns the result of lastSends.
+func (a *Activation) planRemoval(cause string) ([]*messages.Send, error) {
+	last, err := a.lastSends(cause)
+	return last, cmp.Or(a.checkDeletionSize("the deletion", sizeOf(last)), err)
 }
 
 // checkDeletionSize returns an error if a deletion does not fit into a log entry. The entry names
