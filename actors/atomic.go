@@ -43,10 +43,10 @@ func (t *turn) addAtomic(to method, s *messages.Send) {
 		t.fail("send of %s.%s: Atomic is for commands; check the condition in a command that rejects", to.kind, to.name)
 	case s.GetIfRejected() != nil:
 		t.fail("send of %s.%s: an atomic send has no IfRejected: its rejection discards the sender's turn", to.kind, to.name)
-	case (t.fired != nil || t.task != nil) && !t.activation.allows(feature.TimerTransactions):
-		t.refuse(failed(nil, "transactions of timers and task results %s", protocol.NeedFinalizedUpgrade))
-	case t.atomic == nil && !t.activation.allows(feature.Transactions):
-		t.refuse(failed(nil, "transactions (actors.Atomic) %s", protocol.NeedFinalizedUpgrade))
+	case t.fired != nil || t.task != nil:
+		t.require(feature.TimerTransactions, "transactions of timers and task results")
+	case t.atomic == nil:
+		t.require(feature.Transactions, "transactions (actors.Atomic)")
 	}
 	s.FromKind, s.FromKey = t.actor.Kind, t.actor.Key
 	p := t.pending()
