@@ -30,7 +30,7 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	if s == nil {
 		return nil
 	}
-	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), protocol.IsOwnTimer)
+	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), protocol.IsRuntimeTimer)
 	timers := make([]Timer, len(own))
 	for i, c := range own {
 		t := c.GetTimer()

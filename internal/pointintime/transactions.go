@@ -93,7 +93,7 @@ func (o *openTransactions) endAll() {
 
 // Part summarizes a turn. The result keeps no part of the turn's entry in memory.
 func (t Turn) Part() Part {
-	changed := t.GetState() != nil || len(protocol.DataWrites(t.Turn)) > 0 || protocol.UndoneBy(t.Turn) != ""
+	changed := protocol.ChangesData(t.Turn) || protocol.UndoneBy(t.Turn) != ""
 	return Part{
 		Actor: cloneID(t.GetKind(), t.GetKey()), Method: strings.Clone(t.GetMethod()), Repair: protocol.RepairOf(t.Turn), Time: t.Time,
 		Changed: changed && t.GetKind() != protocol.TopicKind,

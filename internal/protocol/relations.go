@@ -33,6 +33,9 @@ func DataWrites(t *messages.Turn) []*messages.BucketWrite {
 	return slices.Clip(writes)
 }
 
+// ChangesData reports whether a turn wrote the state or the buckets of its actor, or deleted it.
+func ChangesData(t *messages.Turn) bool { return t.GetState() != nil || len(DataWrites(t)) > 0 }
+
 // The commands with which every behavior maintains its relations. They run no user code, and need no state.
 const (
 	// WatchMethod and UnwatchMethod go from a watcher to the watched actor. WatchEndedMethod follows the last notice.
@@ -74,5 +77,5 @@ const (
 	RecoveredAfter = 10 * time.Second
 )
 
-// IsOwnTimer reports whether a timer belongs to the runtime, and not to its actor's code.
-func IsOwnTimer(c *messages.TimerChange) bool { return IsExpiry(c) || c.GetName() == FailingTimer }
+// IsRuntimeTimer reports whether a timer belongs to the runtime, and not to its actor's code.
+func IsRuntimeTimer(c *messages.TimerChange) bool { return IsExpiry(c) || c.GetName() == FailingTimer }

@@ -49,9 +49,6 @@ func NewTurnSorter(kind string) (*TurnSorter, error) {
 // Close deletes the file.
 func (s *TurnSorter) Close() { s.runs.Close() }
 
-// Changes reports whether a turn wrote the state or the buckets of its actor, or deleted it.
-func Changes(t *messages.Turn) bool { return t.GetState() != nil || len(protocol.DataWrites(t)) > 0 }
-
 // trimmed returns what a repair needs of a turn.
 func trimmed(t *messages.Turn) *messages.Turn {
 	kept := &messages.Turn{

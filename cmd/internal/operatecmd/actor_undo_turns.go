@@ -299,7 +299,7 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 	if selected {
 		f.countEffects(t.Turn)
 	}
-	if !actordata.Changes(t.Turn) {
+	if !protocol.ChangesData(t.Turn) {
 		return nil
 	}
 	if s.split {
@@ -342,7 +342,7 @@ func (f *selectedTurns) countEffects(t *messages.Turn) {
 		f.receivers[send.GetKind()+" "+send.GetMethod()] = true
 	}
 	for _, c := range t.GetTimers() {
-		if !protocol.IsOwnTimer(c) {
+		if !protocol.IsRuntimeTimer(c) {
 			f.timers++
 		}
 	}

@@ -107,7 +107,7 @@ func (r *Rehearsal) checkTimers(a *Actor, timers []*messages.TimerChange) {
 		return
 	}
 	for _, c := range timers {
-		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsOwnTimer(c) {
+		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsRuntimeTimer(c) {
 			continue
 		}
 		r.tally.of(a.ID.Kind).timers.Add(1)

@@ -131,7 +131,7 @@ func (s *timerSet) due() int64 {
 // HasOneTimeTimer reports whether an actor has a timer that fires once, other than its expiry.
 func (l *Log) HasOneTimeTimer(id actors.ActorID) bool {
 	for _, set := range l.timers[id] {
-		if !repeats(set.change.GetTimer()) && !protocol.IsOwnTimer(set.change) {
+		if !repeats(set.change.GetTimer()) && !protocol.IsRuntimeTimer(set.change) {
 			return true
 		}
 	}

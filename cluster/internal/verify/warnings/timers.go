@@ -65,7 +65,7 @@ func (c *checker) checkTimers() {
 
 // isOwnTimer reports whether a handler has set the timer.
 func isOwnTimer(c *messages.TimerChange) bool {
-	return c.GetTimer() != nil && !protocol.IsScheduleTimer(c.GetName()) && !protocol.IsOwnTimer(c)
+	return c.GetTimer() != nil && !protocol.IsScheduleTimer(c.GetName()) && !protocol.IsRuntimeTimer(c)
 }
 
 func (l *life) take(number int, t *committed.Turn) {

@@ -122,7 +122,7 @@ func (e *Endpoint) applyChange(m *mirror, c *messages.Change) {
 func (e *Endpoint) checkChange(m *mirror, c *messages.Change) {
 	found, skipped := false, uint64(0)
 	for _, t := range e.Log.Turns()[actors.ActorID{Kind: e.Kind, Key: c.GetKey()}] {
-		switch changes := t.Message.GetState() != nil || len(protocol.DataWrites(t.Message)) > 0; {
+		switch changes := protocol.ChangesData(t.Message); {
 		case t.Message.GetErasure() != nil && t.Index >= c.GetIndex():
 			found = found || t.Index == c.GetIndex()
 			skipped = 0 // it removes the earlier changes
