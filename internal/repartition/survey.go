@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/decisions"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -103,7 +104,9 @@ func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 		s.events++
 		s.lastEvent[p.Kind] = s.events
 	case *messages.TimerChange:
-		s.timers++
+		if p.Kind != protocol.TopicKind && v.GetName() != protocol.FailingTimer { // users know nothing of these
+			s.timers++
+		}
 	case *messages.Work:
 		s.tasks++
 	case *messages.PreparedTurn:
