@@ -96,6 +96,26 @@ func TestNoticesOfFailures(t *testing.T) {
 	wantNotices("child CHANGE_RECOVERED ")
 }
 
+func TestDeletionResetsTheCountOfFailures(t *testing.T) {
+	b, wantNotices := newWatchBench(t)
+	panicTwice := func() {
+		for range 2 {
+			_, _ = boom.Call(t.Context(), b, "child", one(1))
+		}
+	}
+	b.set("child", 1)
+	b.watch("a", "child")
+	panicTwice()
+	if err := actors.Delete(t.Context(), b, "toy", "child"); err != nil {
+		t.Fatal(err)
+	}
+	wantNotices("child CHANGE_GONE deleted")
+	b.set("child", 1)
+	b.watch("a", "child")
+	panicTwice()
+	wantNotices("")
+}
+
 func TestLimitsOfWatches(t *testing.T) {
 	b, wantNotices := newWatchBench(t)
 	b.failsIn("a", "can't watch itself", func(tx toyTx) { tx.Watch(tx.Actor(), noticed) })
