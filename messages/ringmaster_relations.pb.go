@@ -292,6 +292,60 @@ func (x *TopicState) GetTimerSet() bool {
 	return false
 }
 
+// TopicBlock is a row with some of a topic's subscribers.
+type TopicBlock struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Subscribers []*TopicSubscriber     `protobuf:"bytes,1,rep,name=subscribers,proto3" json:"subscribers,omitempty"`
+	// The block was full once, so blocks with longer keys may have further subscribers.
+	Overflowed    bool `protobuf:"varint,2,opt,name=overflowed,proto3" json:"overflowed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicBlock) Reset() {
+	*x = TopicBlock{}
+	mi := &file_ringmaster_relations_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicBlock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicBlock) ProtoMessage() {}
+
+func (x *TopicBlock) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_relations_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicBlock.ProtoReflect.Descriptor instead.
+func (*TopicBlock) Descriptor() ([]byte, []int) {
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TopicBlock) GetSubscribers() []*TopicSubscriber {
+	if x != nil {
+		return x.Subscribers
+	}
+	return nil
+}
+
+func (x *TopicBlock) GetOverflowed() bool {
+	if x != nil {
+		return x.Overflowed
+	}
+	return false
+}
+
 // TopicSubscriber is a topic's record of one subscriber.
 type TopicSubscriber struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -312,14 +366,16 @@ type TopicSubscriber struct {
 	Key      string `protobuf:"bytes,9,opt,name=key,proto3" json:"key,omitempty"`
 	Relation uint32 `protobuf:"varint,10,opt,name=relation,proto3" json:"relation,omitempty"`
 	// An operator has discarded the messages up to this one, as far as they fail.
-	DiscardUntil  uint64 `protobuf:"varint,11,opt,name=discard_until,json=discardUntil,proto3" json:"discard_until,omitempty"`
+	DiscardUntil uint64 `protobuf:"varint,11,opt,name=discard_until,json=discardUntil,proto3" json:"discard_until,omitempty"`
+	// This many further batches have only one message.
+	Singles       uint32 `protobuf:"varint,12,opt,name=singles,proto3" json:"singles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TopicSubscriber) Reset() {
 	*x = TopicSubscriber{}
-	mi := &file_ringmaster_relations_proto_msgTypes[3]
+	mi := &file_ringmaster_relations_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +387,7 @@ func (x *TopicSubscriber) String() string {
 func (*TopicSubscriber) ProtoMessage() {}
 
 func (x *TopicSubscriber) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[3]
+	mi := &file_ringmaster_relations_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +400,7 @@ func (x *TopicSubscriber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSubscriber.ProtoReflect.Descriptor instead.
 func (*TopicSubscriber) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{3}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TopicSubscriber) GetMethod() string {
@@ -424,6 +480,13 @@ func (x *TopicSubscriber) GetDiscardUntil() uint64 {
 	return 0
 }
 
+func (x *TopicSubscriber) GetSingles() uint32 {
+	if x != nil {
+		return x.Singles
+	}
+	return 0
+}
+
 // TopicMessage is a stored message, and the request that publishes one.
 type TopicMessage struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -440,7 +503,7 @@ type TopicMessage struct {
 
 func (x *TopicMessage) Reset() {
 	*x = TopicMessage{}
-	mi := &file_ringmaster_relations_proto_msgTypes[4]
+	mi := &file_ringmaster_relations_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +515,7 @@ func (x *TopicMessage) String() string {
 func (*TopicMessage) ProtoMessage() {}
 
 func (x *TopicMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[4]
+	mi := &file_ringmaster_relations_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +528,7 @@ func (x *TopicMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMessage.ProtoReflect.Descriptor instead.
 func (*TopicMessage) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TopicMessage) GetPayload() []byte {
@@ -503,17 +566,17 @@ func (x *TopicMessage) GetTrace() *TraceContext {
 	return nil
 }
 
-// TopicReceipts has sends of a topic that have succeeded, with only their receivers and correlation IDs.
+// TopicReceipts has sends of a topic that have succeeded.
 type TopicReceipts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sends         []*Send                `protobuf:"bytes,1,rep,name=sends,proto3" json:"sends,omitempty"`
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Receipts      []*TopicReceipts_Receipt `protobuf:"bytes,1,rep,name=receipts,proto3" json:"receipts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TopicReceipts) Reset() {
 	*x = TopicReceipts{}
-	mi := &file_ringmaster_relations_proto_msgTypes[5]
+	mi := &file_ringmaster_relations_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +588,7 @@ func (x *TopicReceipts) String() string {
 func (*TopicReceipts) ProtoMessage() {}
 
 func (x *TopicReceipts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[5]
+	mi := &file_ringmaster_relations_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,12 +601,12 @@ func (x *TopicReceipts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicReceipts.ProtoReflect.Descriptor instead.
 func (*TopicReceipts) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *TopicReceipts) GetSends() []*Send {
+func (x *TopicReceipts) GetReceipts() []*TopicReceipts_Receipt {
 	if x != nil {
-		return x.Sends
+		return x.Receipts
 	}
 	return nil
 }
@@ -562,7 +625,7 @@ type TopicErasure struct {
 
 func (x *TopicErasure) Reset() {
 	*x = TopicErasure{}
-	mi := &file_ringmaster_relations_proto_msgTypes[6]
+	mi := &file_ringmaster_relations_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -574,7 +637,7 @@ func (x *TopicErasure) String() string {
 func (*TopicErasure) ProtoMessage() {}
 
 func (x *TopicErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[6]
+	mi := &file_ringmaster_relations_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -587,7 +650,7 @@ func (x *TopicErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicErasure.ProtoReflect.Descriptor instead.
 func (*TopicErasure) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TopicErasure) GetPublisher() uint64 {
@@ -623,7 +686,7 @@ type TopicPage struct {
 
 func (x *TopicPage) Reset() {
 	*x = TopicPage{}
-	mi := &file_ringmaster_relations_proto_msgTypes[7]
+	mi := &file_ringmaster_relations_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +698,7 @@ func (x *TopicPage) String() string {
 func (*TopicPage) ProtoMessage() {}
 
 func (x *TopicPage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[7]
+	mi := &file_ringmaster_relations_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +711,7 @@ func (x *TopicPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicPage.ProtoReflect.Descriptor instead.
 func (*TopicPage) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TopicPage) GetFrom() []byte {
@@ -678,7 +741,7 @@ type TopicLags struct {
 
 func (x *TopicLags) Reset() {
 	*x = TopicLags{}
-	mi := &file_ringmaster_relations_proto_msgTypes[8]
+	mi := &file_ringmaster_relations_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +753,7 @@ func (x *TopicLags) String() string {
 func (*TopicLags) ProtoMessage() {}
 
 func (x *TopicLags) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[8]
+	mi := &file_ringmaster_relations_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +766,7 @@ func (x *TopicLags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicLags.ProtoReflect.Descriptor instead.
 func (*TopicLags) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{8}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TopicLags) GetSubscribers() []*TopicLags_Subscriber {
@@ -727,6 +790,67 @@ func (x *TopicLags) GetState() *TopicState {
 	return nil
 }
 
+type TopicReceipts_Receipt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The receiver.
+	Kind          string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	CorrelationId string `protobuf:"bytes,3,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicReceipts_Receipt) Reset() {
+	*x = TopicReceipts_Receipt{}
+	mi := &file_ringmaster_relations_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicReceipts_Receipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicReceipts_Receipt) ProtoMessage() {}
+
+func (x *TopicReceipts_Receipt) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_relations_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicReceipts_Receipt.ProtoReflect.Descriptor instead.
+func (*TopicReceipts_Receipt) Descriptor() ([]byte, []int) {
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{6, 0}
+}
+
+func (x *TopicReceipts_Receipt) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *TopicReceipts_Receipt) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *TopicReceipts_Receipt) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
 type TopicLags_Subscriber struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// KIND/KEY.
@@ -741,7 +865,7 @@ type TopicLags_Subscriber struct {
 
 func (x *TopicLags_Subscriber) Reset() {
 	*x = TopicLags_Subscriber{}
-	mi := &file_ringmaster_relations_proto_msgTypes[9]
+	mi := &file_ringmaster_relations_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +877,7 @@ func (x *TopicLags_Subscriber) String() string {
 func (*TopicLags_Subscriber) ProtoMessage() {}
 
 func (x *TopicLags_Subscriber) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_relations_proto_msgTypes[9]
+	mi := &file_ringmaster_relations_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +890,7 @@ func (x *TopicLags_Subscriber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicLags_Subscriber.ProtoReflect.Descriptor instead.
 func (*TopicLags_Subscriber) Descriptor() ([]byte, []int) {
-	return file_ringmaster_relations_proto_rawDescGZIP(), []int{8, 0}
+	return file_ringmaster_relations_proto_rawDescGZIP(), []int{9, 0}
 }
 
 func (x *TopicLags_Subscriber) GetActor() string {
@@ -826,7 +950,13 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\x06cursor\x18\n" +
 	" \x01(\fR\x06cursor\x12\x1c\n" +
 	"\tcontinues\x18\v \x01(\bR\tcontinues\x12\x1b\n" +
-	"\ttimer_set\x18\f \x01(\bR\btimerSet\"\xbe\x02\n" +
+	"\ttimer_set\x18\f \x01(\bR\btimerSet\"k\n" +
+	"\n" +
+	"TopicBlock\x12=\n" +
+	"\vsubscribers\x18\x01 \x03(\v2\x1b.ringmaster.TopicSubscriberR\vsubscribers\x12\x1e\n" +
+	"\n" +
+	"overflowed\x18\x02 \x01(\bR\n" +
+	"overflowed\"\xd8\x02\n" +
 	"\x0fTopicSubscriber\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x18\n" +
 	"\ahandled\x18\x02 \x01(\x04R\ahandled\x12\x14\n" +
@@ -839,7 +969,8 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\x03key\x18\t \x01(\tR\x03key\x12\x1a\n" +
 	"\brelation\x18\n" +
 	" \x01(\rR\brelation\x12#\n" +
-	"\rdiscard_until\x18\v \x01(\x04R\fdiscardUntilB\f\n" +
+	"\rdiscard_until\x18\v \x01(\x04R\fdiscardUntil\x12\x18\n" +
+	"\asingles\x18\f \x01(\rR\asinglesB\f\n" +
 	"\n" +
 	"_batch_end\"\x9e\x01\n" +
 	"\fTopicMessage\x12\x18\n" +
@@ -847,9 +978,13 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\tpublisher\x18\x02 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x03 \x01(\x04R\x04send\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12.\n" +
-	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"7\n" +
-	"\rTopicReceipts\x12&\n" +
-	"\x05sends\x18\x01 \x03(\v2\x10.ringmaster.SendR\x05sends\"V\n" +
+	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\xa6\x01\n" +
+	"\rTopicReceipts\x12=\n" +
+	"\breceipts\x18\x01 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\breceipts\x1aV\n" +
+	"\aReceipt\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12%\n" +
+	"\x0ecorrelation_id\x18\x03 \x01(\tR\rcorrelationId\"V\n" +
 	"\fTopicErasure\x12\x1c\n" +
 	"\tpublisher\x18\x01 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x02 \x01(\x04R\x04send\x12\x14\n" +
@@ -880,31 +1015,33 @@ func file_ringmaster_relations_proto_rawDescGZIP() []byte {
 	return file_ringmaster_relations_proto_rawDescData
 }
 
-var file_ringmaster_relations_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_ringmaster_relations_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_ringmaster_relations_proto_goTypes = []any{
-	(*Relation)(nil),             // 0: ringmaster.Relation
-	(*RelationCounts)(nil),       // 1: ringmaster.RelationCounts
-	(*TopicState)(nil),           // 2: ringmaster.TopicState
-	(*TopicSubscriber)(nil),      // 3: ringmaster.TopicSubscriber
-	(*TopicMessage)(nil),         // 4: ringmaster.TopicMessage
-	(*TopicReceipts)(nil),        // 5: ringmaster.TopicReceipts
-	(*TopicErasure)(nil),         // 6: ringmaster.TopicErasure
-	(*TopicPage)(nil),            // 7: ringmaster.TopicPage
-	(*TopicLags)(nil),            // 8: ringmaster.TopicLags
-	(*TopicLags_Subscriber)(nil), // 9: ringmaster.TopicLags.Subscriber
-	(*TraceContext)(nil),         // 10: ringmaster.TraceContext
-	(*Send)(nil),                 // 11: ringmaster.Send
+	(*Relation)(nil),              // 0: ringmaster.Relation
+	(*RelationCounts)(nil),        // 1: ringmaster.RelationCounts
+	(*TopicState)(nil),            // 2: ringmaster.TopicState
+	(*TopicBlock)(nil),            // 3: ringmaster.TopicBlock
+	(*TopicSubscriber)(nil),       // 4: ringmaster.TopicSubscriber
+	(*TopicMessage)(nil),          // 5: ringmaster.TopicMessage
+	(*TopicReceipts)(nil),         // 6: ringmaster.TopicReceipts
+	(*TopicErasure)(nil),          // 7: ringmaster.TopicErasure
+	(*TopicPage)(nil),             // 8: ringmaster.TopicPage
+	(*TopicLags)(nil),             // 9: ringmaster.TopicLags
+	(*TopicReceipts_Receipt)(nil), // 10: ringmaster.TopicReceipts.Receipt
+	(*TopicLags_Subscriber)(nil),  // 11: ringmaster.TopicLags.Subscriber
+	(*TraceContext)(nil),          // 12: ringmaster.TraceContext
 }
 var file_ringmaster_relations_proto_depIdxs = []int32{
-	10, // 0: ringmaster.TopicMessage.trace:type_name -> ringmaster.TraceContext
-	11, // 1: ringmaster.TopicReceipts.sends:type_name -> ringmaster.Send
-	9,  // 2: ringmaster.TopicLags.subscribers:type_name -> ringmaster.TopicLags.Subscriber
-	2,  // 3: ringmaster.TopicLags.state:type_name -> ringmaster.TopicState
-	4,  // [4:4] is the sub-list for method output_type
-	4,  // [4:4] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	4,  // 0: ringmaster.TopicBlock.subscribers:type_name -> ringmaster.TopicSubscriber
+	12, // 1: ringmaster.TopicMessage.trace:type_name -> ringmaster.TraceContext
+	10, // 2: ringmaster.TopicReceipts.receipts:type_name -> ringmaster.TopicReceipts.Receipt
+	11, // 3: ringmaster.TopicLags.subscribers:type_name -> ringmaster.TopicLags.Subscriber
+	2,  // 4: ringmaster.TopicLags.state:type_name -> ringmaster.TopicState
+	5,  // [5:5] is the sub-list for method output_type
+	5,  // [5:5] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_relations_proto_init() }
@@ -913,14 +1050,14 @@ func file_ringmaster_relations_proto_init() {
 		return
 	}
 	file_log_proto_init()
-	file_ringmaster_relations_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ringmaster_relations_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_relations_proto_rawDesc), len(file_ringmaster_relations_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

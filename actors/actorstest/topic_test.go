@@ -89,6 +89,31 @@ func TestTopicWithSeveralPagesOfSubscribers(t *testing.T) {
 	}
 }
 
+// Keys with one tag start at the same block of subscribers, and fill it. The first ones leave, which empties that block.
+func TestSubscribersOverflowTheirBlock(t *testing.T) {
+	var keys []string
+	for i := range 80 {
+		keys = append(keys, "{guild}"+strconv.Itoa(i))
+	}
+	b := newTopicBench(t, keys...)
+	b.publish("p", 1)
+	b.Settle()
+	leaving, staying := keys[:40], keys[40:]
+	for _, key := range leaving {
+		b.in(key, func(tx toyTx) { news.Unsubscribe(tx) })
+	}
+	b.Settle()
+	b.subscribe(staying[0])
+	b.publish("p", 2, 3)
+	b.Settle()
+	for _, key := range leaving {
+		b.want(key, 1)
+	}
+	for _, key := range staying {
+		b.want(key, 123)
+	}
+}
+
 func TestFullTopicPushesBack(t *testing.T) {
 	b := newTopicBench(t, "a")
 	for range 4 {

@@ -1,7 +1,7 @@
 package topic
 
 import (
-	"encoding/binary"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -17,34 +17,27 @@ const (
 	batchBytes = 64 << 10
 	// inFlightMax makes the batches of a large topic smaller, because the other sends of its partition wait behind them.
 	inFlightMax = 128 << 10
+	// singlesMax batches of one message follow a message that was taken back. Recalling such a batch wastes no run of a handler.
+	singlesMax = 8
 )
 
-// subscriberKey returns the key of a subscription. It has the ID, because a new subscription can overtake the end of the
-// previous one. An actor's key may be too long for it. Keys are in the order of the ring, so a page of subscribers
-// shares a few streams and blocks of rows.
-func subscriberKey(actor actors.ActorID, relation uint64) string {
-	key := binary.BigEndian.AppendUint16(make([]byte, 0, 14), uint16(protocol.KeyPosition(actor.Key)>>48))
-	key = binary.BigEndian.AppendUint64(key, protocol.ActorHash(actor.Kind, actor.Key))
-	return string(binary.BigEndian.AppendUint32(key, uint32(relation)))
-}
-
 func (t *turn) subscribe(r *messages.Relation) {
-	key := subscriberKey(t.From(), uint64(r.GetId()))
-	s, found := subscribers.Get(t, key)
-	if !found {
+	s, b := t.find(t.From(), uint64(r.GetId()))
+	if s == nil {
 		s = &messages.TopicSubscriber{Kind: t.From().Kind, Key: t.From().Key, Relation: r.GetId(), Handled: t.State.GetNewest()}
+		b = t.blockWithRoom(t.From())
+		b.Subscribers = append(b.Subscribers, s)
 		t.State.Subscribers++
 		t.State.Current++
 		t.State.Fastest = t.State.GetNewest()
 	}
 	s.Method = r.GetMethod()
-	subscribers.Put(t, key, s)
+	b.changed = true
 }
 
 func (t *turn) unsubscribe(r *messages.Relation) {
-	key := subscriberKey(t.From(), uint64(r.GetId()))
-	s, found := subscribers.Get(t, key)
-	if !found {
+	s, b := t.find(t.From(), uint64(r.GetId()))
+	if s == nil {
 		return
 	}
 	if s.BatchEnd != nil {
@@ -53,7 +46,8 @@ func (t *turn) unsubscribe(r *messages.Relation) {
 	t.move(s, t.State.GetNewest())
 	t.State.Current--
 	t.State.Subscribers--
-	subscribers.Delete(t, key)
+	b.Subscribers = slices.DeleteFunc(b.GetSubscribers(), func(other *messages.TopicSubscriber) bool { return other == s })
+	b.changed = true
 }
 
 // move advances a subscriber to a message.
@@ -88,21 +82,10 @@ func (t *turn) sweep() {
 	if t.waiting() == 0 {
 		return
 	}
-	from := string(t.State.GetCursor())
-	t.State.Cursor = nil
-	rows := 0
-	for key, s := range subscribers.Range(t, from, "") {
-		if t.waiting() == 0 {
-			return
-		}
-		if rows == pageRows || t.full() {
-			t.State.Cursor = []byte(key)
-			return
-		}
-		rows++
-		if t.sendBatch(s) {
-			subscribers.Put(t, key, s)
-		}
+	done := func() bool { return t.waiting() == 0 || t.full() }
+	t.State.Cursor = t.changePage(t.State.GetCursor(), done, t.sendBatch)
+	if t.waiting() == 0 {
+		t.State.Cursor = nil
 	}
 }
 
@@ -115,6 +98,7 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 	t.State.Busy++
 	s.Batch++
 	s.BatchEnd, s.Interrupted = &end, false
+	s.Singles = max(s.GetSingles(), 1) - 1
 	s.Sent = t.Now().Unix()
 	lib := actors.ForLibrary(t)
 	if len(numbers) == 0 || (t.sends > 0 && s.GetBatch()%8 == 0 && lib.Planted("subscriber-skipped")) {
@@ -140,7 +124,7 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 // nextBatch returns the messages of a subscriber's next batch, and where it ends. It lacks those that were erased.
 func (t *turn) nextBatch(s *messages.TopicSubscriber) (numbers []uint64, end uint64) {
 	size := min(max(inFlightMax/t.State.GetSubscribers(), 1), batchMax)
-	if s.GetInterrupted() {
+	if s.GetInterrupted() || s.GetSingles() > 0 {
 		size = 1
 	}
 	last := min(s.GetHandled()+size, t.State.GetNewest())
@@ -172,22 +156,22 @@ func (t *turn) message(number uint64) *messages.TopicMessage {
 func (t *turn) takeAnswer(*emptypb.Empty) { t.answered(t.From(), t.CorrelationID()) }
 
 func (t *turn) takeReceipts(receipts *messages.TopicReceipts) {
-	for _, s := range receipts.GetSends() {
+	for _, s := range receipts.GetReceipts() {
 		t.answered(actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, s.GetCorrelationId())
 	}
 }
 
 func (t *turn) answered(subscriber actors.ActorID, header string) {
 	h := protocol.ParseTopicHeader(header)
-	key := subscriberKey(subscriber, h.Relation)
-	s, found := subscribers.Get(t, key)
-	if !found || s.BatchEnd == nil || s.GetBatch() != h.Batch {
+	s, b := t.find(subscriber, h.Relation)
+	if s == nil || s.BatchEnd == nil || s.GetBatch() != h.Batch {
 		return
 	}
 	if why := t.Failure(); why != nil && !s.GetInterrupted() {
 		end := h.Number
 		if why.GetCode() == protocol.TakenBack {
 			end--
+			s.Singles = singlesMax
 		}
 		if why.GetMessage() == protocol.DiscardedWithLag {
 			s.DiscardUntil = t.State.GetNewest()
@@ -201,32 +185,29 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 			t.sendBatch(s)
 		}
 	}
-	subscribers.Put(t, key, s)
+	b.changed = true
 }
 
 // probe asks a page of subscribers about their old batches, with pauses that double. A recovery from the loss of a majority
 // can lose an acknowledgment, and its subscriber would never get another message.
 func (t *turn) probe(page *messages.TopicPage) {
-	if t.State.GetBusy() == 0 {
-		t.State.TimerSet = false
+	done := func() bool { return t.State.GetBusy() == 0 }
+	if next := t.changePage(page.GetFrom(), done, t.sendProbe); next != nil && !done() {
+		t.sendToSelf(probe.Name(), &messages.TopicPage{From: next})
 		return
 	}
-	rows := 0
-	for key, s := range subscribers.Range(t, string(page.GetFrom()), "") {
-		if rows == pageRows {
-			t.sendToSelf(probe.Name(), &messages.TopicPage{From: []byte(key)})
-			return
-		}
-		rows++
-		if s.BatchEnd == nil || t.Now().Sub(time.Unix(s.GetSent(), 0))>>s.GetProbes() < probeAfter {
-			continue
-		}
-		s.Probes++
-		subscribers.Put(t, key, s)
-		h := protocol.TopicHeader{Relation: uint64(s.GetRelation()), Batch: s.GetBatch()}
-		actors.ForLibrary(t).Send(&messages.Send{
-			Kind: s.GetKind(), Key: s.GetKey(), Method: protocol.ProbeMethod, CorrelationId: h.Encode(),
-		})
-	}
 	t.State.TimerSet = false
+}
+
+// sendProbe asks a subscriber about its batch, and reports whether that was due.
+func (t *turn) sendProbe(s *messages.TopicSubscriber) bool {
+	if s.BatchEnd == nil || t.Now().Sub(time.Unix(s.GetSent(), 0))>>s.GetProbes() < probeAfter {
+		return false
+	}
+	s.Probes++
+	h := protocol.TopicHeader{Relation: uint64(s.GetRelation()), Batch: s.GetBatch()}
+	actors.ForLibrary(t).Send(&messages.Send{
+		Kind: s.GetKind(), Key: s.GetKey(), Method: protocol.ProbeMethod, CorrelationId: h.Encode(),
+	})
+	return true
 }

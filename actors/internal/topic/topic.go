@@ -9,7 +9,7 @@
 //	waiting  is behind, without a batch; a sweep over the subscribers finds it, a page per turn
 //	busy     has a batch; its acknowledgment starts the next one
 //
-// Even one failing send blocks its stream eventually. The outbox then takes it back, and the topic sends it again. The
+// Even one slow or failing send blocks its stream eventually. The outbox then takes it back, and the topic sends it again. The
 // subscriber ignores the rest of that batch, because each message names its predecessor. It does the same after a
 // message that it has rejected, so the topic repeats the rest.
 //
@@ -42,9 +42,8 @@ const (
 )
 
 var (
-	// stored is keyed by the messages' numbers, and subscribers by subscriberKey.
-	stored      = actors.NewBucket[*messages.TopicMessage]("topic-messages")
-	subscribers = actors.NewBucket[*messages.TopicSubscriber](protocol.SubscribersBucket)
+	// stored is keyed by the messages' numbers.
+	stored = actors.NewBucket[*messages.TopicMessage]("topic-messages")
 
 	resume   = command[*emptypb.Empty](protocol.TopicContinue)
 	erase    = command[*messages.TopicErasure](protocol.TopicErase)
@@ -76,8 +75,9 @@ func command[Req proto.Message](name string) actors.Command[Req, *emptypb.Empty]
 func on[Req proto.Message](c actors.Command[Req, *emptypb.Empty], handle func(*turn, Req)) actors.Option {
 	return actors.On(c, func(tx *actors.Tx[*messages.TopicState], req Req) (*emptypb.Empty, error) {
 		existed := tx.State.GetSubscribers() > 0
-		t := &turn{Tx: tx}
+		t := &turn{Tx: tx, blocks: map[string]*block{}}
 		handle(t, req)
+		t.saveBlocks()
 		switch {
 		case tx.State.GetSubscribers() > 0:
 			t.advance()
@@ -95,6 +95,8 @@ type turn struct {
 	sends, bytes int
 	// read has the messages that it has read, by number.
 	read map[uint64]*messages.TopicMessage
+	// blocks has those that its request has needed, by key.
+	blocks map[string]*block
 }
 
 // sendToSelf leaves work to a later turn. Command.Send would fail after a full page of sends.
@@ -191,20 +193,22 @@ func lags(v actors.View[*messages.TopicState], page *messages.TopicPage) (*messa
 		return reply, nil
 	}
 	ages := map[uint64]int64{v.State.GetNewest(): 0}
-	for key, s := range subscribers.Range(v, string(page.GetFrom()), "") {
-		if len(reply.GetSubscribers()) == pageRows {
+	for key, b := range blocks.Range(v, string(page.GetFrom()), "") {
+		if len(reply.GetSubscribers()) >= pageRows {
 			reply.Next = []byte(key)
 			break
 		}
-		if _, known := ages[s.GetHandled()]; !known {
-			if m, found := stored.Get(v, actors.OrderedKey(s.GetHandled()+1)); found {
-				ages[s.GetHandled()] = v.Now().UnixNano() - m.GetTime()
+		for _, s := range b.GetSubscribers() {
+			if _, known := ages[s.GetHandled()]; !known {
+				if m, found := stored.Get(v, actors.OrderedKey(s.GetHandled()+1)); found {
+					ages[s.GetHandled()] = v.Now().UnixNano() - m.GetTime()
+				}
 			}
+			reply.Subscribers = append(reply.Subscribers, &messages.TopicLags_Subscriber{
+				Actor: s.GetKind() + "/" + s.GetKey(), Method: s.GetMethod(),
+				Lag: v.State.GetNewest() - s.GetHandled(), Age: ages[s.GetHandled()],
+			})
 		}
-		reply.Subscribers = append(reply.Subscribers, &messages.TopicLags_Subscriber{
-			Actor: s.GetKind() + "/" + s.GetKey(), Method: s.GetMethod(),
-			Lag: v.State.GetNewest() - s.GetHandled(), Age: ages[s.GetHandled()],
-		})
 	}
 	return reply, nil
 }

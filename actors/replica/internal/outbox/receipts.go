@@ -34,7 +34,8 @@ func (o *Outbox) PassReceipts(run func(topic string, request *messages.TopicRece
 			request := &messages.TopicReceipts{}
 			for _, a := range attempts {
 				to := a.send.pair().to
-				request.Sends = append(request.Sends, &messages.Send{Kind: to.Kind, Key: to.Key, CorrelationId: a.correlationID})
+				receipt := &messages.TopicReceipts_Receipt{Kind: to.Kind, Key: to.Key, CorrelationId: a.correlationID}
+				request.Receipts = append(request.Receipts, receipt)
 			}
 			run(topic, request, func(reply *messages.Reply) { o.env.Post(&receiptsEnded{o, attempts, reply}) })
 		}

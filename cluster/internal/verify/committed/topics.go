@@ -65,7 +65,11 @@ func (l *Log) topicTurn(r *Turn) {
 
 func (l *Log) subscribersRestored(r *Turn) {
 	for _, w := range r.Message.GetBuckets() {
-		if s := (&messages.TopicSubscriber{}); w.GetBucket() == protocol.SubscribersBucket && proto.Unmarshal(w.GetValue(), s) == nil {
+		block := &messages.TopicBlock{}
+		if w.GetBucket() != protocol.SubscribersBucket || proto.Unmarshal(w.GetValue(), block) != nil {
+			continue
+		}
+		for _, s := range block.GetSubscribers() {
 			l.subscribed(r.Actor.Key, subscription{actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, uint64(s.GetRelation())}, true)
 		}
 	}
