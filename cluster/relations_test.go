@@ -34,7 +34,7 @@ var (
 )
 
 // neighbors is a cluster of people whose state is all that they have heard. Until cure, "deaf" fails to hear
-// anything but "LOUD", and "slow" takes until then.
+// anything but "LOUD", "nervous" panics, and "slow" takes until then.
 type neighbors struct {
 	*eraser
 	cured atomic.Bool
@@ -64,6 +64,9 @@ func (n *neighbors) behavior() *actors.Behavior {
 		actors.On(neighborHear, func(tx neighborTx, m gossipText) (gossipText, error) {
 			if tx.Actor().Key == "deaf" && m.GetValue() != "LOUD" && !n.cured.Load() {
 				return nil, errors.New("it can't hear")
+			}
+			if tx.Actor().Key == "nervous" && !n.cured.Load() {
+				panic("it is startled")
 			}
 			if tx.Actor().Key == "slow" {
 				<-n.wake
@@ -127,32 +130,29 @@ func (n *neighbors) awaitTopic(want apitypes.TopicView) (view apitypes.TopicsVie
 	return view
 }
 
-// All subscribers share one stream of sends, and the messages exceed its usual window. A failing message is taken back,
-// but a running one only widens the window, so the slow subscriber gets fewer.
+// The subscribers share one stream of sends. Each round exceeds its widest window, of 128 sends.
 func TestSubscriberDelaysNoOther(t *testing.T) {
 	t.Parallel()
-	for laggard, rounds := range map[string]uint64{"deaf": 12, "slow": 3} {
+	for _, laggard := range []string{"deaf", "nervous", "slow"} {
 		t.Run(laggard, func(t *testing.T) {
 			t.Parallel()
-			n := startNeighbors(t, func(cfg *Config) { cfg.Partitions = 1 })
+			n := startNeighbors(t, func(cfg *Config) { cfg.Partitions, cfg.ReplicaLimits.SendWindow = 1, 8 })
 			n.do(laggard, "subscribe")
 			n.do("keen", "subscribe")
-			const messages = 500
 			var all string
-			for range rounds {
-				words := strings.Repeat("a b c d e ", messages/5)
-				n.do("crier", "publish "+words)
-				all += strings.ReplaceAll(words, " ", "")
+			for range 3 {
+				n.do("crier", "publish "+strings.Repeat("a b c d e ", 30))
+				all += strings.Repeat("abcde", 30)
 				n.awaitHeard("keen", all)
 			}
-			total := rounds * messages
+			total := uint64(len(all))
 			view := n.awaitTopic(apitypes.TopicView{Subscribers: 2, Behind: 1, Published: total, Stored: total})
 			if s := view.Subscribers[0]; s.Actor != "person/"+laggard || s.Lag != total {
 				t.Errorf("the first subscriber is %+v, want the laggard", s)
 			}
 			n.cure()
-			n.awaitHeard(laggard, all)
 			n.awaitTopic(apitypes.TopicView{Subscribers: 2, Published: total})
+			n.awaitHeard(laggard, all)
 		})
 	}
 }

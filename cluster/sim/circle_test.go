@@ -21,21 +21,28 @@ func startCircle(w *World) {
 	}
 }
 
-// stageCircle is the circle under all faults. The seed adds splits and moves, or a change feed.
+// stageCircle is the circle under all faults. The seed adds splits and moves, a change feed, or a slow subscriber in crowded streams.
 func stageCircle(seed uint64) (Config, func(w *World)) {
 	cfg, _ := stageTransactions(seed)
+	slow := seed%4 == 2
+	if slow {
+		cfg.Limits.SendWindow = 2
+	}
 	return inCircle(cfg, func(w *World) {
 		startCircle(w)
 		w.Go(w.interruptDeals)
 		if seed%16 == 7 {
 			w.Mirror("copies", "member")
 		}
+		if slow {
+			addSnail(w)
+		}
 		w.Sleep(max(0, w.cfg.Duration-w.Now()))
 	})
 }
 
 func inCircle(cfg Config, body func(w *World)) (Config, func(w *World)) {
-	cfg.Behaviors = circle()
+	cfg.Behaviors = append(circle(), listener("snail"))
 	return cfg, body
 }
 

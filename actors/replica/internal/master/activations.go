@@ -67,6 +67,8 @@ type activation struct {
 	activatedAt   uint64
 	queue         []*turn
 	running       *turnRun
+	// wastedMessage is the number of the last recalled message whose repetition came too late for its result.
+	wastedMessage uint64
 	// prepared and readLocks lock the actor; see locks.go. It never has both.
 	prepared  *preparedTurn
 	readLocks []readLock
@@ -179,7 +181,7 @@ func (as *activations) release(a *activation) {
 	if run := a.running; run != nil {
 		a.running = nil
 		run.Yield()
-		for _, t := range run.requests[run.taken:] {
+		for _, t := range run.open() {
 			as.ledger.abandon(t, as.ledger.notMaster())
 		}
 	}

@@ -94,6 +94,9 @@ func (m *Master) admitTurn(t *turn) {
 		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
 	}
 	if d := t.Delivery; d.GetGiveUp() != "" {
+		if d.GetGiveUp() == protocol.Recalled && d.GetFromKind() == protocol.TopicKind {
+			m.runner.recall(t)
+		}
 		m.endSend(id, t, rejectionOfGivenUp(d))
 		return
 	}

@@ -47,6 +47,8 @@ type turn struct {
 	read    *read           // for queries
 	took    time.Duration
 	slow    bool // it ran on a worker
+	// recalled is set once req only stands in for a topic's send that has ended; see recalls.go.
+	recalled bool
 	// untracedTimers keeps the turn's timers out of its trace.
 	untracedTimers bool
 	// canonical caches the result of content.

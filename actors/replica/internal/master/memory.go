@@ -104,9 +104,12 @@ func largeBytes(req *call.Request) int {
 	return 0
 }
 
-// refuseEffects returns the reply to a turn whose tasks or transaction can't start, as when memory is full, or nil.
-// Only the handler shows whether a turn has any. Its activation has seen the effects, and must be released.
+// refuseEffects returns the reply to a turn whose tasks or transaction can't start, as when memory is full, or whose
+// message was recalled. It returns nil for any other turn. The activation has seen the effects, and must be released.
 func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messages.Reply {
+	if t.recalled && done.Panic == nil {
+		return discardedReply()
+	}
 	e := &done.Effects
 	if len(e.Works)+len(e.Atomic) == 0 || !done.Ran || done.Err != nil || done.Panic != nil || actors.ReservedKind(a.ID.Kind) {
 		return nil

@@ -65,7 +65,12 @@ type turnRun struct {
 	requests []*turn // in the order of Batch.Turns
 	// taken counts the turns whose results the master took while the batch still ran.
 	taken int
+	// waitsUntil is a tick if the batch has returned, but waits for the repetition of a recalled message.
+	waitsUntil uint64
 }
+
+// open returns the turns of a running batch that have no answer.
+func (run *turnRun) open() []*turn { return run.requests[run.taken:] }
 
 // Deliver implements Result.
 func (run *turnRun) Deliver() {
@@ -77,7 +82,7 @@ func (run *turnRun) Deliver() {
 // enqueue queues a turn at its actor, which it activates if necessary.
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
-	if rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
+	if rn.replacesRecalled(a, t) || rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
 	}
 	a.queue = append(a.queue, t)
@@ -284,6 +289,9 @@ func (rn *runner) finished(run *turnRun) {
 	rn.env.At("replica.turnsDone")
 	if rn.closed || a.running != run {
 		rn.env.Reached("turns ended after their mastership")
+		return
+	}
+	if rn.waitsForRepetition(run) {
 		return
 	}
 	a.running, a.cacheBytes = nil, run.CacheBytes

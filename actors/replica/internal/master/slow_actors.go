@@ -18,6 +18,10 @@ func (rn *runner) checkSlowActors() {
 	asOne := rn.env.Planted("queue-timed-as-one")
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
+		if run.waitsUntil != 0 {
+			rn.checkRepetition(run)
+			continue
+		}
 		ran := a.Ran(&run.Batch, rn.env.Tick)
 		switch {
 		case asOne && run.Begun():

@@ -66,7 +66,7 @@ func (rn *runner) abortTurn(a *activation) {
 	a.running = nil
 	rn.active.pool.End(a)
 	rn.active.release(a)
-	a.requeue(slices.DeleteFunc(slices.Clone(run.requests[run.taken:]), func(t *turn) bool { return t == culprit }))
+	a.requeue(slices.DeleteFunc(slices.Clone(run.open()), func(t *turn) bool { return t == culprit }))
 	rn.reads.answerError(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"%s of %s timed out after %v; its effects were discarded", culprit.Name(), a.ID, rn.turnTime(a))})
 	if culprit.Delivery != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,6 +77,7 @@ func (o *Outbox) pump(st *stream) bool {
 		return true
 	}
 	o.hurryBlocker(st)
+	o.recallBlocker(st)
 	inWindow := st.sends
 	if n := st.window(&o.env.Cfg.Limits); uint64(len(inWindow)) > n {
 		o.env.Reached("the window of a stream was full")
@@ -132,6 +134,9 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
 		return false // a receiver that does not answer would bring its whole backlog into memory
 	}
+	if s.recalled && s == st.sends[0] && o.pausedReceivers[to] > o.env.Tick {
+		return st.inFlight < limits.SendWindow // it ends without its actor
+	}
 	return o.pausedReceivers[to] <= o.env.Tick && o.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
 }
 
@@ -147,10 +152,10 @@ func (o *Outbox) Tick() {
 
 // deliver makes one attempt.
 func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
-	source := o.env.Group.Partition(st.id.from)
 	attempt := &Attempt{outbox: o, stream: st, send: s, slot: slot}
 	st.lastTried = s.send.GetSequence()
 	s.attempts++
+	s.triedAt = cmp.Or(s.triedAt, o.env.Tick)
 	send, err := o.whole(st, s)
 	if err != nil && !s.failure.Discarding() {
 		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
@@ -166,26 +171,8 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	st.inFlight++
 	o.inFlightTo[st.destinationOf(s)]++
 	o.env.At("replica.deliver")
-	d := &messages.Delivery{
-		Source: source, Sequence: send.GetSequence(), LowWater: st.done + 1,
-		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
-		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
-	}
-	if s.after != nil && !s.after.delivered {
-		d.After = s.after.send.GetSequence()
-	}
 	s.discard = s.failure.Discarding()
-	if s.discard {
-		d.GiveUp = s.reasonOfDiscard()
-	} else if s.givesUp(&o.env.Cfg.Limits) {
-		d.GiveUp = s.failure.Reason()
-	}
-	c := &messages.Call{
-		Kind: send.GetKind(), Key: send.GetKey(), Method: send.GetMethod(), Payload: send.GetPayload(),
-		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: send.GetSequence(), LowWater: st.done + 1},
-		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
-		Trace:   send.GetTrace(),
-	}
+	c := o.callOf(st, s, send)
 	if o.env.Planted("outbox-dropped") {
 		o.markDelivered(st, s)
 		o.noteDelivered(st.id)
@@ -194,6 +181,33 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		attempt.reply = reply
 		o.env.Post(attempt)
 	})
+}
+
+// callOf returns the call that delivers a send. send is the result of Outbox.whole.
+func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messages.Call {
+	source := o.env.Group.Partition(st.id.from)
+	d := &messages.Delivery{
+		Source: source, Sequence: send.GetSequence(), LowWater: st.done + 1,
+		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
+		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
+	}
+	if s.after != nil && !s.after.delivered {
+		d.After = s.after.send.GetSequence()
+	}
+	switch {
+	case s.discard:
+		d.GiveUp = s.reasonOfDiscard()
+	case s.givesUp(&o.env.Cfg.Limits):
+		d.GiveUp = s.failure.Reason()
+	case s.endsRecalled():
+		d.GiveUp = protocol.Recalled
+	}
+	return &messages.Call{
+		Kind: send.GetKind(), Key: send.GetKey(), Method: send.GetMethod(), Payload: send.GetPayload(),
+		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: send.GetSequence(), LowWater: st.done + 1},
+		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
+		Trace:   send.GetTrace(),
+	}
 }
 
 // Attempt is the message that brings the reply to a delivery back to the loop.
@@ -261,7 +275,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 		}
 		s.rejected = len(reply.GetRejection().GetMessage())
 		st.rejected += s.rejected
-		if s.takenBack && !s.discard {
+		if reply.GetRejection().GetCode() == protocol.TakenBack {
 			o.failing.Forget(s.failure) // its hold, if it has one, stays
 		} else {
 			o.failing.Ended(s.failure, s.discard)
@@ -278,6 +292,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 			break
 		}
 		o.env.Reached("the receiver of a send was busy")
+		s.retryAt = o.env.Tick + 1 // a recalled send ignores the pause
 		o.pausedReceivers[to] = o.env.Tick + failing.PauseOf(o.env, reply, busyTicks)
 	default:
 		s.retryAt = o.env.Tick + lostTicks

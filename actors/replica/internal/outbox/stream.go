@@ -82,8 +82,9 @@ type outgoingSend struct {
 	index uint64
 
 	after *outgoingSend // the previous send between the same actors
-	// queued is the tick at which this master queued the send.
+	// queued is the tick at which this master queued the send, and triedAt that of its first attempt or last recall.
 	queued    uint64
+	triedAt   uint64
 	attempts  uint32
 	inFlight  bool
 	delivered bool
@@ -100,6 +101,8 @@ type outgoingSend struct {
 	unknown bool
 	// blocks is set once a topic's failing message is in the way, and takenBack once it has failed again; see topics.go.
 	blocks, takenBack bool
+	// recalled is set once a slow subscriber's message is in the way, and recalling during Outbox.interrupt.
+	recalled, recalling bool
 	// rejected is the send's share of stream.rejected.
 	rejected int
 	retryAt  uint64

@@ -24,9 +24,14 @@ func (o *Outbox) hurryBlocker(st *stream) {
 	if !s.ofTopic() || !s.compensated || s.blocks || s.attempts < takeBackAfter || (s.failure == nil && s.earlierFailures == 0) {
 		return
 	}
-	if len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || o.erasureWaitsFor(st) {
+	if o.firstIsInTheWay(st) {
 		s.blocks, s.retryAt = true, 0
 	}
+}
+
+// firstIsInTheWay reports whether others wait for the first send of a stream, or soon will.
+func (o *Outbox) firstIsInTheWay(st *stream) bool {
+	return len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || o.erasureWaitsFor(st)
 }
 
 // erasureWaitsFor reports whether an erasure is pending until the first send of a stream is delivered.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // The log has neither the time nor the random numbers that a handler saw. The simulation
@@ -80,13 +81,23 @@ func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 		for _, x := range slices.Backward(l.executed(r.Actor, r.Method, 0, r.At)) {
 			in := x.input
 			if bytes.Equal(x.after, after) && bytes.Equal(x.reply, t.GetReply()) && x.rejection == t.GetRejection().GetCode() &&
-				(!r.known || bytes.Equal(in.Payload, r.payload)) && in.From == from && in.CorrelationID == r.request.GetCorrelationId() &&
+				(!r.known || bytes.Equal(in.Payload, r.payload)) && in.From == from && r.correlatesWith(in) &&
 				(t.GetCaller() == "" || in.Caller == t.GetCaller()) &&
 				in.Fired.GetName() == fired.GetName() && in.Fired.GetDue() == fired.GetDue() && r.aboutTask(in) && !yield(x) {
 				return
 			}
 		}
 	}
+}
+
+// correlatesWith reports whether a handler got the correlation ID of a turn, or that of the recalled message which the turn repeats.
+func (r *Turn) correlatesWith(in actors.Input) bool {
+	id := r.request.GetCorrelationId()
+	if in.CorrelationID == id {
+		return true
+	}
+	h := protocol.ParseTopicHeader(id)
+	return in.From.Kind == protocol.TopicKind && h.Repeats(protocol.ParseTopicHeader(in.CorrelationID))
 }
 
 // Explains reports whether a query gives its answer on a state, at a time at which it ran.
