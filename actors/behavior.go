@@ -220,5 +220,11 @@ func definedType[M proto.Message](kind, what string) protoreflect.MessageType {
 	if any(zero) == nil {
 		programmerError(kind, "%s is an interface; name a generated message, such as *pb.AddRequest", what)
 	}
+	defer func() {
+		if p := recover(); p != nil {
+			programmerError(kind, "%s, %T, is not initialized (%v); in the package of its generated code, "+
+				"call Define from a function, not for a package-level variable", what, zero, p)
+		}
+	}()
 	return zero.ProtoReflect().Type()
 }

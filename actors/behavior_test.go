@@ -82,6 +82,10 @@ func TestDefinePanics(t *testing.T) {
 			token := actors.NewCommand[proto.Message, *pb.Count]("counter", "Any")
 			actors.Define("counter", actors.On(token, func(*actors.Tx[*pb.Counter], proto.Message) (*pb.Count, error) { return nil, nil }))
 		}, "the request of Any is an interface"},
+		{"uninitialized", func() {
+			handler := func(*actors.Tx[*uninitialized], *pb.AddRequest) (*pb.Count, error) { return nil, nil }
+			actors.Define("counter", actors.On(add, handler))
+		}, "call Define from a function"},
 		{"version 0", func() { actors.Define("counter", actors.Version(0), actors.On(add, onAdd)) }, "start at 1"},
 		{"no state", func() { actors.Define("counter", actors.MaxState(0)) }, "MaxState(0)"},
 		{"no reply", func() { actors.Define("counter", actors.MaxReply(-1)) }, "MaxReply(-1)"},
@@ -136,3 +140,6 @@ func TestValidateKey(t *testing.T) {
 		}
 	}
 }
+
+// uninitialized panics like a generated message before the init function of its package has run.
+type uninitialized struct{ proto.Message }
