@@ -53,7 +53,7 @@ function Changes({ path, turn, position }: { path: string; turn: Turn; position:
           transaction <code>{turn.transaction.id}</code> {turn.transaction.actors.map((id) => <ActorLink key={id} id={id} />)}
         </div>
       )}
-      {turn.interactions && <div class="reason">{turn.interactions.join(", ")}</div>}
+      {turn.interactions && <div class="interactions">{turn.interactions.join(", ")}</div>}
       {turn.changes && (
         <ul class="changes">
           {turn.changes.map((c, i) => <Change key={i} of={c} />)}

@@ -208,7 +208,7 @@ function Events({ path }: { path: string }) {
       label="Events"
       rows={list.value}
       id={(e) => `${e.id} ${e.type}`}
-      empty="This actor has emitted no events. Behaviors publish them with tx.Emit."
+      empty="This actor has emitted no events. Behaviors emit them with tx.Emit."
       columns={[
         { title: "Time", cell: (e) => (e.time ? clock(e.time, true) : "–") },
         { title: "Event", cell: (e) => e.type },
