@@ -68,7 +68,9 @@ resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1
 # These flags make a first build much cheaper. All targets use them, so that they share the build cache, except those that build
 # for users. The store never uses Pebble's C zstd, stack traces need no debug information, and 'make lint' runs vet. The compiler
 # and the linker are faster with fewer garbage collections.
-QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false -ldflags=-s -vet=off '-toolexec=/usr/bin/env GOGC=500'
+# On linux/amd64, Go's linker handles our little C code by itself, which saves a quarter of each link.
+QUICK_LINK  := -s$(if $(filter linux/amd64,$(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH)), -linkmode=internal)
+QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LINK)' -vet=off '-toolexec=/usr/bin/env GOGC=500'
 # An outer make may have added them already.
 USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
