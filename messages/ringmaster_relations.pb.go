@@ -358,7 +358,7 @@ type TopicSubscriber struct {
 	BatchEnd *uint64 `protobuf:"varint,4,opt,name=batch_end,json=batchEnd,proto3,oneof" json:"batch_end,omitempty"`
 	// A message of the newest batch was rejected or taken back, so the subscriber has ignored the later ones.
 	Interrupted bool `protobuf:"varint,5,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
-	// When the batch was sent, in seconds since 1970, and how often the topic has asked about it.
+	// When the batch was sent, in milliseconds since 1970, and how often the topic has asked about it.
 	Sent   int64  `protobuf:"varint,6,opt,name=sent,proto3" json:"sent,omitempty"`
 	Probes uint32 `protobuf:"varint,7,opt,name=probes,proto3" json:"probes,omitempty"`
 	// The subscriber, and Relation.id.
@@ -368,7 +368,9 @@ type TopicSubscriber struct {
 	// An operator has discarded the messages up to this one, as far as they fail.
 	DiscardUntil uint64 `protobuf:"varint,11,opt,name=discard_until,json=discardUntil,proto3" json:"discard_until,omitempty"`
 	// This many further batches have only one message.
-	Singles       uint32 `protobuf:"varint,12,opt,name=singles,proto3" json:"singles,omitempty"`
+	Singles uint32 `protobuf:"varint,12,opt,name=singles,proto3" json:"singles,omitempty"`
+	// Limits the messages of the next batch, by the speed of the last one. 0 is no limit.
+	BatchLimit    uint32 `protobuf:"varint,13,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -483,6 +485,13 @@ func (x *TopicSubscriber) GetDiscardUntil() uint64 {
 func (x *TopicSubscriber) GetSingles() uint32 {
 	if x != nil {
 		return x.Singles
+	}
+	return 0
+}
+
+func (x *TopicSubscriber) GetBatchLimit() uint32 {
+	if x != nil {
+		return x.BatchLimit
 	}
 	return 0
 }
@@ -956,7 +965,7 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\vsubscribers\x18\x01 \x03(\v2\x1b.ringmaster.TopicSubscriberR\vsubscribers\x12\x1e\n" +
 	"\n" +
 	"overflowed\x18\x02 \x01(\bR\n" +
-	"overflowed\"\xd8\x02\n" +
+	"overflowed\"\xf9\x02\n" +
 	"\x0fTopicSubscriber\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x18\n" +
 	"\ahandled\x18\x02 \x01(\x04R\ahandled\x12\x14\n" +
@@ -970,7 +979,9 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\brelation\x18\n" +
 	" \x01(\rR\brelation\x12#\n" +
 	"\rdiscard_until\x18\v \x01(\x04R\fdiscardUntil\x12\x18\n" +
-	"\asingles\x18\f \x01(\rR\asinglesB\f\n" +
+	"\asingles\x18\f \x01(\rR\asingles\x12\x1f\n" +
+	"\vbatch_limit\x18\r \x01(\rR\n" +
+	"batchLimitB\f\n" +
 	"\n" +
 	"_batch_end\"\x9e\x01\n" +
 	"\fTopicMessage\x12\x18\n" +

@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,6 +16,9 @@ const (
 	// batchMax and batchBytes limit a batch, and so what a slow subscriber keeps in its stream.
 	batchMax   = 32
 	batchBytes = 64 << 10
+	// batchTime is about how long a batch should take. The subscriber's other commands wait behind it, and its lag
+	// changes only at its end.
+	batchTime = time.Second
 	// inFlightMax makes the batches of a large topic smaller, because the other sends of its partition wait behind them.
 	inFlightMax = 128 << 10
 	// singlesMax batches of one message follow a message that was taken back. Recalling such a batch wastes no run of a handler.
@@ -64,10 +68,24 @@ func (t *turn) move(s *messages.TopicSubscriber, to uint64) {
 
 // endBatch counts the messages of a subscriber's batch as handled.
 func (t *turn) endBatch(s *messages.TopicSubscriber) {
+	s.BatchLimit = limitAfter(s.GetBatchEnd()-s.GetHandled(), t.ageOfBatch(s))
 	t.move(s, s.GetBatchEnd())
 	t.State.Fastest = max(t.State.GetFastest(), s.GetHandled())
 	t.State.Busy--
 	s.BatchEnd, s.Sent, s.Probes = nil, 0, 0
+}
+
+func (t *turn) ageOfBatch(s *messages.TopicSubscriber) time.Duration {
+	return t.Now().Sub(time.UnixMilli(s.GetSent()))
+}
+
+// limitAfter returns the batch_limit after a batch. It rounds up, so that batches grow despite a long round trip.
+func limitAfter(handled uint64, took time.Duration) uint32 {
+	limit := 1 + time.Duration(handled)*batchTime/max(took, time.Millisecond)
+	if limit >= batchMax {
+		return 0
+	}
+	return uint32(limit)
 }
 
 // waiting counts the subscribers that need a batch.
@@ -99,7 +117,7 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 	s.Batch++
 	s.BatchEnd, s.Interrupted = &end, false
 	s.Singles = max(s.GetSingles(), 1) - 1
-	s.Sent = t.Now().Unix()
+	s.Sent = t.Now().UnixMilli()
 	lib := actors.ForLibrary(t)
 	if len(numbers) == 0 || (t.sends > 0 && s.GetBatch()%8 == 0 && lib.Planted("subscriber-skipped")) {
 		t.endBatch(s)
@@ -123,7 +141,7 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 
 // nextBatch returns the messages of a subscriber's next batch, and where it ends. It lacks those that were erased.
 func (t *turn) nextBatch(s *messages.TopicSubscriber) (numbers []uint64, end uint64) {
-	size := min(max(inFlightMax/t.State.GetSubscribers(), 1), batchMax)
+	size := min(max(inFlightMax/t.State.GetSubscribers(), 1), uint64(cmp.Or(s.GetBatchLimit(), batchMax)))
 	if s.GetInterrupted() || s.GetSingles() > 0 {
 		size = 1
 	}
@@ -201,7 +219,7 @@ func (t *turn) probe(page *messages.TopicPage) {
 
 // sendProbe asks a subscriber about its batch, and reports whether that was due.
 func (t *turn) sendProbe(s *messages.TopicSubscriber) bool {
-	if s.BatchEnd == nil || t.Now().Sub(time.Unix(s.GetSent(), 0))>>s.GetProbes() < probeAfter {
+	if s.BatchEnd == nil || t.ageOfBatch(s)>>s.GetProbes() < probeAfter {
 		return false
 	}
 	s.Probes++
