@@ -175,10 +175,14 @@ func (r *crashRun) finished(c *Client, key string) bool {
 	return m.GetDelta() == 1
 }
 
-// failing returns what the partitions with a master list.
-func (r *crashRun) failing(c *Client, action messages.FailingAction) (work []*messages.FailingWork) {
+func (r *crashRun) failing(c *Client, action messages.FailingAction) []*messages.FailingWork {
+	return askFailing(c, r.cfg.Partitions, action)
+}
+
+// askFailing returns what the partitions with a master list.
+func askFailing(c *Client, partitions int, action messages.FailingAction) (work []*messages.FailingWork) {
 	ask := &messages.Question{Question: &messages.Question_Failing{Failing: &messages.AskFailing{Action: action, Limit: 10}}}
-	for p := range uint64(r.cfg.Partitions) {
+	for p := range uint64(partitions) {
 		if list := (&messages.FailingList{}); c.Ask(p+1, ask, list) == nil {
 			work = append(work, list.GetWork()...)
 		}

@@ -2,18 +2,21 @@ package sim
 
 import (
 	"errors"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func listenerCommand(kind, name string) actors.Command[deal, purse] {
 	return actors.NewCommand[deal, purse](kind, name)
 }
 
-// listener returns a kind that counts the rumors that it hears. It fails on those with the effect "fail".
+// listener returns a kind that counts the rumors that it hears. A snail fails or panics if their effect says so.
 func listener(kind string) *actors.Behavior {
 	hear := actors.NewInternalCommand[deal, purse](kind, "Hear")
 	return actors.Define(kind,
@@ -28,8 +31,11 @@ func listener(kind string) *actors.Behavior {
 			return tx.State, nil
 		}),
 		actors.On(hear, func(tx purseTx, m deal) (purse, error) {
-			if m.GetEffect() == "fail" {
+			if kind == "snail" && m.GetEffect() == "fail" {
 				return nil, errors.New("it fails")
+			}
+			if kind == "snail" && m.GetEffect() == "panic" {
+				panic("it panics")
 			}
 			tx.State.Deals++
 			return nil, rejectSome(m.GetNumber())
@@ -44,12 +50,12 @@ func addSnail(w *World) {
 	w.SlowHandlers("snail", 1500*time.Millisecond)
 }
 
-// withListeners runs a body with a hare and a snail that share a stream, whose widest window has 64 sends. tell publishes
+// withListeners runs a body with a hare and a snail that share a stream with a Limits.SendWindow. tell publishes
 // some rumors, and returns how many its kind's actor has heard.
-func withListeners(t *testing.T, body func(w *World, tell func(kind string, m deal) uint64)) {
+func withListeners(t *testing.T, window int, body func(w *World, tell func(kind string, m deal) uint64)) {
 	t.Helper()
 	cfg := Config{Seed: 1, Nodes: 1, Partitions: 1, Behaviors: []*actors.Behavior{listener("hare"), listener("snail")}, brief: true}
-	cfg.Limits.SendWindow = 4
+	cfg.Limits.SendWindow = window
 	Test(t, cfg, func(w *World) {
 		w.Sleep(3 * time.Second)
 		c := w.Client()
@@ -70,7 +76,7 @@ func withListeners(t *testing.T, body func(w *World, tell func(kind string, m de
 
 // Each of the snail's messages is recalled while its handler runs. Without the result of that run, the snail would never advance.
 func TestSlowSubscriberAdvancesAndDelaysNoOther(t *testing.T) {
-	withListeners(t, func(w *World, tell func(string, deal) uint64) {
+	withListeners(t, 4, func(w *World, tell func(string, deal) uint64) {
 		w.SlowHandlers("snail", 8*time.Second)
 		const perSecond = 20
 		for second := range uint64(32) {
@@ -87,19 +93,55 @@ func TestSlowSubscriberAdvancesAndDelaysNoOther(t *testing.T) {
 
 // By the deletion, the pause between two attempts is much longer than the time that the test allows.
 func TestDeletionEndsTheFailingMessageOfASubscriber(t *testing.T) {
-	withListeners(t, func(w *World, tell func(string, deal) uint64) {
+	withListeners(t, 4, func(w *World, tell func(string, deal) uint64) {
 		tell("hare", &trialpb.Deal{Amount: 1, Effect: "fail"})
 		w.Sleep(2 * time.Minute)
 		c := w.Client()
 		c.Typical()
-		for _, kind := range []string{"hare", "snail"} {
-			if err := c.Delete(actors.ActorID{Kind: kind, Key: "a"}); err != nil {
-				t.Error(err)
-			}
+		if err := c.Delete(actors.ActorID{Kind: "snail", Key: "a"}); err != nil {
+			t.Error(err)
 		}
 		w.Sleep(2 * time.Second)
 		if open := w.committed.OpenWork(); len(open) > 0 {
 			t.Errorf("this work is still open: %v", open)
 		}
 	})
+}
+
+func TestCommandDoesNotWaitForTheLagOfItsActor(t *testing.T) {
+	withListeners(t, 1024, func(w *World, tell func(string, deal) uint64) {
+		w.SlowHandlers("snail", 3*time.Second)
+		tell("hare", &trialpb.Deal{Amount: 40})
+		w.Sleep(4 * time.Second)
+		if heard := tell("snail", nil); heard > 3 {
+			t.Errorf("the command ran after %d messages", heard)
+		}
+	})
+}
+
+// The hare's messages crowd the stream, so the snail's message is taken back again and again.
+func TestFailingMessageStaysListedUntilItsLagIsDiscarded(t *testing.T) {
+	for _, effect := range []string{"fail", "panic"} {
+		withListeners(t, 4, func(w *World, tell func(string, deal) uint64) {
+			c := w.Client()
+			c.Typical()
+			ids := map[string]int{}
+			for range 20 {
+				tell("hare", &trialpb.Deal{Amount: 10, Effect: effect})
+				w.Sleep(time.Second)
+				for _, work := range askFailing(c, 1, messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED) {
+					ids[work.GetId()]++
+				}
+			}
+			if counts := slices.Collect(maps.Values(ids)); !slices.Equal(counts, []int{20}) {
+				t.Errorf("%s: the lists had %v, want the same ID in all 20", effect, ids)
+			}
+
+			askFailing(c, 1, messages.FailingAction_FAILING_ACTION_DISCARD)
+			w.Sleep(30 * time.Second)
+			if open := w.committed.OpenWork(); len(open) > 0 {
+				t.Errorf("%s: this work is still open: %v", effect, open)
+			}
+		})
+	}
 }

@@ -33,8 +33,6 @@ const (
 const (
 	// TakenBack is the rejection code of a topic's slow or failing message that had to make way for other sends.
 	TakenBack = "ringmaster_taken_back"
-	// Recalled is the reason with which an outbox gives up the message of a slow subscriber.
-	Recalled = "the subscriber was busy"
 	// DiscardedWithLag is the message of the rejection by which an operator also discards the subscriber's lag, if that fails too.
 	DiscardedWithLag = "discarded by an operator, with the failing messages behind it"
 	// EraseFromTopicsMethod is sent by an erased actor to each partition whose topics it may have used.
@@ -63,6 +61,9 @@ func (h *TopicHeader) fields() [6]*uint64 {
 // Alone reports whether a message is a whole batch. Its subscriber sends no acknowledgment, because the success of the
 // send says it all. Whoever delivers the send gives the topic a receipt.
 func (h *TopicHeader) Alone() bool { return h.Number != 0 && h.Previous == 0 && h.Left == 0 }
+
+// DiscardsIfFailing reports whether a message belongs to a lag that an operator has discarded.
+func (h *TopicHeader) DiscardsIfFailing() bool { return h.Number != 0 && h.Number <= h.DiscardUntil }
 
 // Repeats reports whether two batches consist of the same single message. A subscriber's turn can't tell them apart.
 func (h *TopicHeader) Repeats(earlier TopicHeader) bool {

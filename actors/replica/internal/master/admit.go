@@ -94,10 +94,11 @@ func (m *Master) admitTurn(t *turn) {
 		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
 	}
 	if d := t.Delivery; d.GetGiveUp() != "" {
-		if d.GetGiveUp() == protocol.Recalled && d.GetFromKind() == protocol.TopicKind {
+		why := rejectionOfGivenUp(d)
+		if why.GetCode() == protocol.TakenBack {
 			m.runner.recall(t)
 		}
-		m.endSend(id, t, rejectionOfGivenUp(d))
+		m.endSend(id, t, why)
 		return
 	}
 	if why := t.Atomic.GetGiveUp(); why != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,9 +77,9 @@ func (rn *runner) abortTurn(a *activation) {
 }
 
 // refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
-// except those that run no handler, and those of its watchers.
+// except those that run no handler, those of its watchers, and those that an operator is discarding.
 func (rn *runner) refuseBackingOff(a *activation, left uint64) {
-	for _, t := range a.takeRefused(func(t *turn) bool { return t.NeedsState() && !a.watchedBy(t) }) {
+	for _, t := range a.takeRefused(func(t *turn) bool { return t.NeedsState() && !a.watchedBy(t) && !t.ofDiscardedLag() }) {
 		code := messages.Code_CODE_FAILED
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
@@ -88,6 +89,11 @@ func (rn *runner) refuseBackingOff(a *activation, left uint64) {
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
 	}
+}
+
+func (t *turn) ofDiscardedLag() bool {
+	h := t.topicHeader()
+	return t.From().Kind == protocol.TopicKind && h.DiscardsIfFailing()
 }
 
 // quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.

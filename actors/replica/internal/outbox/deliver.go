@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -143,6 +142,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
 	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
+	o.expireKeptFailures()
 	for p, st := range o.streams {
 		if !st.empty() && !st.throttled && (len(st.sends) > 0 || (!st.starved && st.paused <= o.env.Tick)) {
 			o.ready[p] = true
@@ -164,6 +164,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	}
 	s.inFlight = true
 	attempt.correlationID = send.GetCorrelationId()
+	attempt.resumeFailure()
 	if s.onDisk {
 		attempt.reread = s.bytes
 		o.reread += s.bytes
@@ -200,7 +201,7 @@ func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messa
 	case s.givesUp(&o.env.Cfg.Limits):
 		d.GiveUp = s.failure.Reason()
 	case s.endsRecalled():
-		d.GiveUp = protocol.Recalled
+		d.GiveUp = cmp.Or(s.failure.Reason(), "the subscriber was busy")
 	}
 	return &messages.Call{
 		Kind: send.GetKind(), Key: send.GetKey(), Method: send.GetMethod(), Payload: send.GetPayload(),
@@ -246,6 +247,7 @@ func (a *Attempt) end() {
 	if a.isDiscardedLag() {
 		o.failureOf(a.stream, a.send).Discard()
 	}
+	a.keepFailure()
 	o.attemptEnded(a.stream, a.send, a.reply)
 	o.settleLoan(a.stream, o.nextAttemptAt(a.stream, a.send))
 }
@@ -275,11 +277,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 		}
 		s.rejected = len(reply.GetRejection().GetMessage())
 		st.rejected += s.rejected
-		if reply.GetRejection().GetCode() == protocol.TakenBack {
-			o.failing.Forget(s.failure) // its hold, if it has one, stays
-		} else {
-			o.failing.Ended(s.failure, s.discard)
-		}
+		o.failing.Ended(s.failure, s.discard)
 		o.markDelivered(st, s)
 		o.trim(st)
 		o.noteDelivered(st.id)

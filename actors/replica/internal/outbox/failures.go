@@ -42,17 +42,24 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 	if s.failure != nil {
 		return s.failure
 	}
-	s.weight += failureBytes
-	o.charge(st, failureBytes)
 	listed := s.send
 	if s.bytes <= 2*failing.ListedPayloadMax {
 		listed, _ = o.whole(st, s) // the attempt reports an error
 	}
-	s.failure = failing.NewRecord(o.env.Group.Partition(st.id.from), st.id.from, &messages.FailingWork{
+	f := failing.NewRecord(o.env.Group.Partition(st.id.from), st.id.from, &messages.FailingWork{
 		Type: messages.WorkType_WORK_TYPE_SEND, Kind: s.send.GetKind(), Key: s.send.GetKey(),
 		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: listed.GetPayload(),
 	}, s.send.GetSequence())
-	s.failure.Failures = s.earlierFailures
+	f.Failures = s.earlierFailures
+	o.setFailure(st, s, f)
+	return f
+}
+
+// setFailure gives a send the record of its failures.
+func (o *Outbox) setFailure(st *stream, s *outgoingSend, f *failing.Record) {
+	s.weight += failureBytes
+	o.charge(st, failureBytes)
+	s.failure = f
 	s.failure.RetryNow = func() { s.retryAt = 0 }
 	s.failure.Behind = func() []*failing.Record {
 		var later []*failing.Record
@@ -64,7 +71,6 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 		slices.Reverse(later)
 		return later
 	}
-	return s.failure
 }
 
 // givesUp reports whether a send has failed so often that it ends as rejected. Only a send with IfRejected

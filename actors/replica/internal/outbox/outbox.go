@@ -106,6 +106,8 @@ type Outbox struct {
 	reread   int
 	// receipts has the attempts that their topics don't know of yet, by topic.
 	receipts map[string][]*Attempt
+	// keptFailures is keyed by a topic and its subscriber.
+	keptFailures map[pair]keptFailure
 	// usage is the memory of the streams.
 	usage shared.Usage
 }
@@ -117,6 +119,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(), receipts: map[string][]*Attempt{},
+		keptFailures: map[pair]keptFailure{},
 	}
 }
 
@@ -277,7 +280,7 @@ func (o *Outbox) Idle() bool {
 			return false
 		}
 	}
-	return len(o.delivered) == 0
+	return len(o.delivered)+len(o.keptFailures) == 0
 }
 
 // Count is the number of undelivered sends.

@@ -21,10 +21,12 @@ func (s *outgoingSend) ofTopic() bool { return s.send.GetFromKind() == protocol.
 // hurryBlocker ends the pause of a stream's first send, if that is a failing message which others wait for.
 func (o *Outbox) hurryBlocker(st *stream) {
 	s := st.sends[0]
-	if !s.ofTopic() || !s.compensated || s.blocks || s.attempts < takeBackAfter || (s.failure == nil && s.earlierFailures == 0) {
+	if !s.ofTopic() || !s.compensated || s.blocks || (s.failure == nil && s.earlierFailures == 0) {
 		return
 	}
-	if o.firstIsInTheWay(st) {
+	// A repetition continues with the long pauses of its message, so it has fewer attempts.
+	hadItsTime := s.attempts >= takeBackAfter || o.env.Tick >= s.queued+recallTicks
+	if hadItsTime && o.firstIsInTheWay(st) {
 		s.blocks, s.retryAt = true, 0
 	}
 }
@@ -66,7 +68,7 @@ func (a *Attempt) isDiscardedLag() bool {
 		return false
 	}
 	h := protocol.ParseTopicHeader(a.correlationID)
-	return h.Number != 0 && h.Number <= h.DiscardUntil
+	return h.DiscardsIfFailing()
 }
 
 // Unsubscribed takes the committed turn in which a topic has lost a subscriber. That actor now ignores its failing
@@ -75,6 +77,7 @@ func (o *Outbox) Unsubscribed(t *messages.Turn) {
 	d := t.GetCause().GetDelivery()
 	topic := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	subscriber := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
+	o.dropKeptFailure(pair{topic, subscriber})
 	for s := o.last[pair{topic, subscriber}]; s != nil; s = s.after {
 		s.failure.Hurry()
 	}
