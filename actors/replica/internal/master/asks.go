@@ -66,6 +66,7 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	t.Earlier = &call.EarlierRuns{Seed: t.Earlier.Seed, Answers: t.Earlier.Answers.With(missing)}
 	w := &askWait{asks: as, behavior: a.Behavior, turns: []*turn{t}}
 	as.waits = append(as.waits, w)
+	as.runner.host.Rounds.addAsking(1)
 	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
 		as.sequences[s] = w
 	}
@@ -149,6 +150,7 @@ func (as *asks) resume(w *askWait) {
 	rn := as.runner
 	turns, t := w.turns, w.turns[0]
 	w.turns = nil
+	rn.host.Rounds.addAsking(-1)
 	as.ledger.addAskBytes(t.req, int(w.bytes.Load()))
 	a := rn.active.get(t.pt, t.actor(), w.behavior)
 	if s, ordered := t.sequence(); ordered {

@@ -82,6 +82,15 @@ func (s *roundScheduler) Committed(turns int, took int64) {
 	s.checkSoon()
 }
 
+// addAsking counts turns that start or stop waiting for answers.
+func (s *roundScheduler) addAsking(turns int) { s.plan.asking = max(s.plan.asking+turns, 0) }
+
+// holdAnswer counts an answer to an ask that waits for the next round.
+func (s *roundScheduler) holdAnswer() {
+	s.plan.heldAnswers++
+	s.checkSoon()
+}
+
 // Idle reports whether no batch waits.
 func (s *roundScheduler) Idle() bool { return len(s.waiting) == 0 }
 

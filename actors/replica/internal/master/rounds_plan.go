@@ -25,6 +25,9 @@ type plan struct {
 	collected, inFlight int
 	// batches counts the groups with collected turns.
 	batches int
+	// asking estimates the turns that will soon have the answers to their asks. It decays, because some answers never arrive.
+	// heldAnswers counts the answers that wait for the next round.
+	asking, heldAnswers int
 	// since is when the first turn was collected, and urgentSince when the first urgent turn was.
 	since, urgentSince int64
 	urgent             bool
@@ -62,6 +65,14 @@ const (
 	scatteredFactor = 2
 )
 
+// These constants decide when a round waits for turns that ask; compare writebench's row ask before and after a change.
+const (
+	// askersMin is the least number of collected and asking turns. Fewer leave the processor idle anyway.
+	askersMin = 32
+	// One asking turn is worth the wait of askerWeight collected ones.
+	askerWeight = 4
+)
+
 // collect adds turns to the next round.
 func (p *plan) collect(turns int, urgent bool, now int64) {
 	if p.collected == 0 {
@@ -94,6 +105,8 @@ func (p *plan) startsAt(backlog int) int64 {
 		return since + slowMost
 	}
 	switch {
+	case p.awaitsAskers():
+		return since + returnFactor*min(p.latency, most)
 	case p.latency < int64(p.limits.GatherAbove) || p.collected >= p.concurrency:
 		return since // commits are fast, or all recent callers are back
 	case backlog == 0 && p.urgent && p.scattered():
@@ -102,6 +115,11 @@ func (p *plan) startsAt(backlog int) int64 {
 		return since
 	}
 	return since + min(p.latency, most)
+}
+
+// awaitsAskers reports whether enough asking turns are about to join the round, unless their answers may need that round.
+func (p *plan) awaitsAskers() bool {
+	return p.collected+p.asking >= askersMin && askerWeight*p.asking > p.collected && 2*p.heldAnswers < p.asking
 }
 
 // scattered reports whether many callers are spread over so many groups that the fixed cost of the entries
@@ -114,6 +132,8 @@ func (p *plan) scattered() bool {
 func (p *plan) start() {
 	p.concurrency = max(p.collected+p.inFlight, p.concurrency-p.concurrency/memory-1)
 	p.collected, p.batches, p.urgent = 0, 0, false
+	p.asking = p.asking * (memory - 1) / memory
+	p.heldAnswers = 0
 }
 
 // committed records an entry and its time to commit, in nanoseconds.

@@ -65,3 +65,27 @@ func TestRoundsForgetBurst(t *testing.T) {
 	}
 	t.Error("a lone caller still waits after 50 calls")
 }
+
+func TestRoundWaitsForManyTurnsThatAsk(t *testing.T) {
+	waits := func(asking, heldAnswers, roundsSince int) bool {
+		p := plan{limits: &shared.Limits{GatherMax: time.Second}, latency: int64(time.Millisecond), asking: asking}
+		for range roundsSince {
+			p.start()
+		}
+		p.heldAnswers = heldAnswers
+		p.collect(10, true, 0)
+		return p.startsAt(0) > 0
+	}
+	if !waits(50, 1, 0) {
+		t.Error("the round starts although most callers are about to join it")
+	}
+	if waits(5, 0, 0) {
+		t.Error("the round of a node with few callers waits")
+	}
+	if waits(50, 40, 0) {
+		t.Error("the round waits for answers that wait for the round")
+	}
+	if waits(50, 0, 10) {
+		t.Error("rounds keep waiting for answers that never arrive")
+	}
+}
