@@ -132,6 +132,7 @@ func newLife(t *testing.T, seed uint64) *life {
 		t.Cleanup(server.Close)
 		l.endpoints[kind] = server.URL
 	}
+	t.TempDir() // registers its cleanup first, so that close can still run the released program
 	t.Cleanup(l.close)
 	return l
 }

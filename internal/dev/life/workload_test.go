@@ -308,10 +308,16 @@ func (u *use) awaitEntries() error {
 	return nil
 }
 
+// awaitEntry waits with a live query. At a master of release 0.4.0, such a query can stop for good at the end of a transaction.
+// So until the upgrade, each attempt has another request, which makes it another query.
 func (u *use) awaitEntry(e *effect) error {
+	var variant int64
 	return u.retry(func(ctx context.Context) error {
+		if !u.workload.life.finalized.Load() {
+			variant++
+		}
 		exists := func(entry *pb.Entry) bool { return entry.Times > 0 }
-		_, err := app.Lookup.WaitUntil(ctx, u.workload.client, e.actor.Key, &pb.Job{Id: e.name}, exists)
+		_, err := app.Lookup.WaitUntil(ctx, u.workload.client, e.actor.Key, &pb.Job{Id: e.name, Amount: variant}, exists)
 		return err
 	})
 }
