@@ -27,6 +27,7 @@ import (
 
 // testConfig is a node on free ports that logs warnings to the test's log.
 func testConfig(t testing.TB) Config {
+	t.TempDir() // the first call registers the removal of all, which must come after the nodes have stopped writing backups
 	return Config{
 		Listen: "127.0.0.1:0", PeerListen: "127.0.0.1:0", GossipListen: "127.0.0.1:0",
 		Behaviors: []*actors.Behavior{counter.Behavior()}, Partitions: 8, Version: "test",
