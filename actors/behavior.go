@@ -41,7 +41,9 @@ type Behavior struct {
 	// limits are given to Limit and LimitBy, by task; Define passes them to the tasks.
 	limits map[string]*attempt.Limits
 	// reports are given to Reports, by task.
-	reports map[string]protoreflect.MessageType
+	reports                  map[string]protoreflect.MessageType
+	presence                 presence
+	broadcasts, publicEvents map[string]protoreflect.MessageType
 	// internal are the names given to Internal.
 	internal []string
 	// schedules lists the declared schedules, sorted by key and name.
@@ -79,6 +81,8 @@ type Method struct {
 	behavior *Behavior
 	keyField protoreflect.FieldDescriptor
 	run      func(a *Activation, in Input) (Effects, error)
+	// joins is set for the first command of Presence.
+	joins bool
 }
 
 // String is for the engine: it returns kind.Name.
@@ -159,6 +163,7 @@ func Define(kind string, options ...Option) *Behavior {
 	b.bindLimits()
 	b.bindReports()
 	b.markInternal()
+	b.bindPresence()
 	b.defineBuiltins()
 	b.defineIndexes()
 	b.checkOptions()

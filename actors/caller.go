@@ -1,6 +1,10 @@
 package actors
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
 
 // Caller is the authenticated client whose request a handler serves. The node that accepted the request
 // has verified this identity; a client cannot choose it.
@@ -53,10 +57,14 @@ func (r *bucketReader) caller() Caller {
 	if a.caller != "" && a.claims == nil {
 		r.fail("the caller is unknown, because a node of an older release accepted or relayed the request; upgrade all nodes")
 	}
-	c := Caller{Name: a.caller, EndUser: a.claims.GetEndUser()}
-	for _, claim := range a.claims.GetClaims() {
+	return callerOf(a.caller, a.claims)
+}
+
+func callerOf(name string, claims *messages.CallerClaims) Caller {
+	c := Caller{Name: name, EndUser: claims.GetEndUser()}
+	for _, claim := range claims.GetClaims() {
 		if c.Claims == nil {
-			c.Claims = make(map[string][]string, len(a.claims.GetClaims()))
+			c.Claims = make(map[string][]string, len(claims.GetClaims()))
 		}
 		c.Claims[claim.GetName()] = slices.Clone(claim.GetValues())
 	}

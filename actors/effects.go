@@ -103,6 +103,8 @@ type Effects struct {
 	Timers []*messages.TimerChange
 	// Events are in the order in which they were emitted.
 	Events []*messages.Emitted
+	// Broadcasts are in the order in which they were sent. The log does not have them.
+	Broadcasts []*messages.Broadcast
 	// Works are the started tasks, in order. The replica fills in their IDs.
 	Works []*messages.Work
 	// DependsOnCaller is set if the handler has read its caller, even if it then returned an error.

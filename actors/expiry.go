@@ -14,7 +14,7 @@ const expiryMin, expiryMax = time.Second, 100 * 365 * 24 * time.Hour
 
 // ExpireAfter deletes an actor that has handled no command for d, as [Tx.Delete] would. Every
 // successful or rejected command counts, whether a client, a send, a timer or a task caused it. Queries
-// don't.
+// don't. An actor with members stays; see [Presence].
 //
 // The deletion is never early. It is late by up to a sixteenth of d, or an hour if that is less, which
 // saves most commands from writing a timer. d is between a second and a hundred years.
@@ -70,10 +70,14 @@ func (a *Activation) adjustExpiry(e *Effects, now time.Time) {
 	}
 }
 
-// expire handles the timer when it is due. It deletes the actor unless the period has grown or is gone.
+// expire handles the timer when it is due. It deletes the actor unless the period has grown or is gone, or the actor has members.
 func (a *Activation) expire(timer *messages.Timer, now time.Time) (e Effects, err error) {
 	if period := a.behavior.expireAfter; period == 0 || period > protocol.ExpiryPeriod(timer) {
 		a.adjustExpiry(&e, now)
+		return e, nil
+	}
+	if a.timers[protocol.PresenceTimer] != nil {
+		a.postponeExpiry(&e, now)
 		return e, nil
 	}
 	last, err := a.planRemoval(causeExpired)

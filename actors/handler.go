@@ -36,7 +36,13 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 			if in.CorrelationID != "" && !tx.acceptSend(req) {
 				return tx.finishWithoutHandler(), nil
 			}
+			if (m.joins || in.Claims.GetAttachment() != nil) && !tx.acceptJoin(m, &in) {
+				return tx.finishWithoutHandler(), nil
+			}
 			rep, err := handle(tx, req)
+			if m.joins && err == nil && !tx.failed() {
+				tx.finishJoin(rep)
+			}
 			if err == nil && tx.effects != nil && !tx.failed() {
 				tx.finishRelations()
 			}

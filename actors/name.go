@@ -22,7 +22,7 @@ const (
 
 // ReservedKind is for the engine: it reports whether a kind belongs to the cluster itself.
 func ReservedKind(kind string) bool {
-	return kind == SystemKind || kind == SubscriptionKind || kind == protocol.TopicKind
+	return kind == SystemKind || kind == SubscriptionKind || protocol.IsHiddenKind(kind)
 }
 
 // ActorID identifies one actor in the cluster.

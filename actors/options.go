@@ -247,3 +247,18 @@ func (b *Behavior) markInternal() {
 		m.Internal = true
 	}
 }
+
+// PublicEvent lets clients follow the kind's events of type M, without the permission to read states. Access rules and tickets
+// treat the type's full name, such as "chat.Said", like the name of a query.
+func PublicEvent[M proto.Message]() Option {
+	return option(func(b *Behavior) {
+		t := definedType[M](b.kind, "the message of PublicEvent")
+		if b.publicEvents == nil {
+			b.publicEvents = map[string]protoreflect.MessageType{}
+		}
+		b.publicEvents[string(t.Descriptor().FullName())] = t
+	})
+}
+
+// PublicEvents is for the engine: it returns the types of [PublicEvent], by full name. The map must not be changed.
+func (b *Behavior) PublicEvents() map[string]protoreflect.MessageType { return b.publicEvents }

@@ -53,6 +53,10 @@ type pendingEffects struct {
 	subscribed     []string
 	acknowledgment *messages.Send
 	published      bool
+	// member is the client that joins or leaves. reply is that of a turn without a handler.
+	member     string
+	reply      []byte
+	broadcasts []*messages.Broadcast
 	// spans is nil until a library changes the tracing of the turn.
 	spans *library.Spans
 	// moreTimers is the number of timers that the turn adds, minus the number that it removes.
@@ -142,7 +146,7 @@ func refusal(m *Method, id ActorID, e *Error) *Error {
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works, e.Canceled, e.Stopped = p.sends, p.events, p.tasks, p.canceled, p.stopped
-	e.Spans = p.spans
+	e.Spans, e.Broadcasts = p.spans, p.broadcasts
 	a.canceled = append(a.canceled, p.canceled...)
 	if p.deleted {
 		e.Erased, a.erased = p.erased, a.erased || p.erased
@@ -186,7 +190,7 @@ func (t *turn) Emit(event proto.Message) {
 	p.events = append(p.events, &messages.Emitted{Type: string(name), Payload: payload})
 }
 
-// Delete deletes the actor at the end of this turn, with its state, buckets, timers, topics and watches. The
+// Delete deletes the actor at the end of this turn, with its state, buckets, timers, topics, watches and members. The
 // next command finds an empty state. The turn's sends, events and tasks take effect; its other
 // changes are discarded. Until the handler returns, all data can still be read. A declared
 // [Schedule] continues.

@@ -21,6 +21,7 @@ func (b *Behavior) Builtin(name string) (*Method, bool) {
 
 func (b *Behavior) defineBuiltins() {
 	b.defineRelationMethods()
+	b.definePresenceMethods()
 	for i, name := range []string{messages.MethodPut, messages.MethodCompare, messages.MethodUpgrade} {
 		run := (*Activation).put
 		if name == messages.MethodUpgrade {

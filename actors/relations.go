@@ -72,13 +72,17 @@ func (t *turn) try(m *Method, f func()) (err error) {
 func (t *turn) finishWithoutHandler() (e Effects) {
 	t.advanceFiredTimer()
 	t.pending().moveTo(t.activation, &e)
+	e.Reply = t.effects.reply
 	return e
 }
 
-// acceptSend prepares the turn of a topic's message or of a notice. It returns false if the handler must not run.
+// acceptSend prepares the turn of a topic's message, a notice or a departure. It returns false if the handler must not run.
 func (t *turn) acceptSend(req proto.Message) bool {
 	if t.from.Kind == protocol.TopicKind {
 		return t.acceptMessage()
+	}
+	if strings.HasPrefix(t.correlation, protocol.DeparturePrefix) {
+		return t.acceptDeparture()
 	}
 	if id, isNotice := strings.CutPrefix(t.correlation, protocol.NoticePrefix); isNotice {
 		notice, _ := req.(*Notice)
@@ -189,6 +193,7 @@ func (t *turn) addSend(s *messages.Send) {
 
 // endRelations tells the other ends of all relations that the actor is gone.
 func (t *turn) endRelations(cause string) {
+	t.endMemberships()
 	if !relationCounts.Has(t, protocol.CountsKey) {
 		return
 	}
@@ -198,7 +203,7 @@ func (t *turn) endRelations(cause string) {
 	for name, r := range watched.All(t) {
 		t.addSend(t.sendAbout(r, actorNamed(name), protocol.UnwatchMethod))
 	}
-	if cause != causeExpired || !(libraryTurn{t}).Planted("notice-lost") {
+	if cause != causeExpired || !t.planted("notice-lost") {
 		t.notifyAll(&Notice{Change: Gone, Cause: cause})
 	}
 }

@@ -95,7 +95,7 @@ func OnDowntime(p DowntimePolicy) SendOption {
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
 	t.refuseDeclared("Cancel", name)
-	set := t.hasTimer(name) && !protocol.IsScheduleTimer(name) && name != protocol.ExpiryTimer && name != protocol.FailingTimer
+	set := t.hasTimer(name) && !protocol.IsScheduleTimer(name) && name != protocol.ExpiryTimer && !protocol.IsRelationTimer(name)
 	if set {
 		t.putTimer(name, nil)
 	}
@@ -182,7 +182,7 @@ func (t *turn) freeName() string {
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
 	n := len(t.activation.timers) + t.effects.moreTimers
-	for _, own := range []string{protocol.ExpiryTimer, protocol.FailingTimer} {
+	for _, own := range []string{protocol.ExpiryTimer, protocol.FailingTimer, protocol.PresenceTimer} {
 		if t.activation.timers[own] != nil {
 			n--
 		}

@@ -508,7 +508,9 @@ type CallerClaims struct {
 	// The client has a ticket, or a grant that is bound to keys.
 	EndUser bool `protobuf:"varint,1,opt,name=end_user,json=endUser,proto3" json:"end_user,omitempty"`
 	// Sorted by name.
-	Claims        []*CallerClaim `protobuf:"bytes,2,rep,name=claims,proto3" json:"claims,omitempty"`
+	Claims []*CallerClaim `protobuf:"bytes,2,rep,name=claims,proto3" json:"claims,omitempty"`
+	// Set if the call is a join, from feature level 5 on.
+	Attachment    *Attachment `protobuf:"bytes,3,opt,name=attachment,proto3" json:"attachment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,6 +559,85 @@ func (x *CallerClaims) GetClaims() []*CallerClaim {
 	return nil
 }
 
+func (x *CallerClaims) GetAttachment() *Attachment {
+	if x != nil {
+		return x.Attachment
+	}
+	return nil
+}
+
+// Attachment ties a member of an actor to one connection; see actors/presence.go.
+type Attachment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The member's ID.
+	Client string `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
+	// The client numbers its attempts, so that a late one can't replace a newer one.
+	Attempt uint64 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The lease of the connection's node, and a number that is unique within that lease.
+	Lease         uint64 `protobuf:"fixed64,3,opt,name=lease,proto3" json:"lease,omitempty"`
+	Number        uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Attachment) Reset() {
+	*x = Attachment{}
+	mi := &file_wire_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Attachment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Attachment) ProtoMessage() {}
+
+func (x *Attachment) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Attachment.ProtoReflect.Descriptor instead.
+func (*Attachment) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Attachment) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *Attachment) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *Attachment) GetLease() uint64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *Attachment) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 // CallerClaim is one claim of a token or ticket.
 type CallerClaim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -568,7 +649,7 @@ type CallerClaim struct {
 
 func (x *CallerClaim) Reset() {
 	*x = CallerClaim{}
-	mi := &file_wire_proto_msgTypes[3]
+	mi := &file_wire_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -580,7 +661,7 @@ func (x *CallerClaim) String() string {
 func (*CallerClaim) ProtoMessage() {}
 
 func (x *CallerClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[3]
+	mi := &file_wire_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -593,7 +674,7 @@ func (x *CallerClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerClaim.ProtoReflect.Descriptor instead.
 func (*CallerClaim) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{3}
+	return file_wire_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CallerClaim) GetName() string {
@@ -639,7 +720,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_wire_proto_msgTypes[4]
+	mi := &file_wire_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +732,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[4]
+	mi := &file_wire_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +745,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{4}
+	return file_wire_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Question) GetQuestion() isQuestion_Question {
@@ -942,7 +1023,7 @@ type Hurry struct {
 
 func (x *Hurry) Reset() {
 	*x = Hurry{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1035,7 @@ func (x *Hurry) String() string {
 func (*Hurry) ProtoMessage() {}
 
 func (x *Hurry) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1048,7 @@ func (x *Hurry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hurry.ProtoReflect.Descriptor instead.
 func (*Hurry) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Hurry) GetSend() *RequestID {
@@ -988,7 +1069,7 @@ type TogetherReplies struct {
 
 func (x *TogetherReplies) Reset() {
 	*x = TogetherReplies{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +1081,7 @@ func (x *TogetherReplies) String() string {
 func (*TogetherReplies) ProtoMessage() {}
 
 func (x *TogetherReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +1094,7 @@ func (x *TogetherReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TogetherReplies.ProtoReflect.Descriptor instead.
 func (*TogetherReplies) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TogetherReplies) GetReplies() []*Reply {
@@ -1032,7 +1113,7 @@ type AskErasures struct {
 
 func (x *AskErasures) Reset() {
 	*x = AskErasures{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1125,7 @@ func (x *AskErasures) String() string {
 func (*AskErasures) ProtoMessage() {}
 
 func (x *AskErasures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1138,7 @@ func (x *AskErasures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskErasures.ProtoReflect.Descriptor instead.
 func (*AskErasures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 // ListActors lists the actors of a kind, in the order of their keys.
@@ -1078,7 +1159,7 @@ type ListActors struct {
 
 func (x *ListActors) Reset() {
 	*x = ListActors{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1171,7 @@ func (x *ListActors) String() string {
 func (*ListActors) ProtoMessage() {}
 
 func (x *ListActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1184,7 @@ func (x *ListActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActors.ProtoReflect.Descriptor instead.
 func (*ListActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListActors) GetKind() string {
@@ -1163,7 +1244,7 @@ type ReadPage struct {
 
 func (x *ReadPage) Reset() {
 	*x = ReadPage{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1256,7 @@ func (x *ReadPage) String() string {
 func (*ReadPage) ProtoMessage() {}
 
 func (x *ReadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1269,7 @@ func (x *ReadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPage.ProtoReflect.Descriptor instead.
 func (*ReadPage) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadPage) GetSelection() isReadPage_Selection {
@@ -1269,7 +1350,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1362,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1375,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -1345,7 +1426,7 @@ type ListedActor struct {
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1438,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1451,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -1439,7 +1520,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1532,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1545,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -1513,7 +1594,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1606,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1619,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1566,7 +1647,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1659,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1672,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1628,7 +1709,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1721,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1734,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1717,7 +1798,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1810,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1823,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1777,7 +1858,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1870,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1883,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1859,7 +1940,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +1952,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +1965,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1936,7 +2017,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2029,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2042,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -2045,7 +2126,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2138,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2151,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -2107,7 +2188,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2200,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2213,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -2190,7 +2271,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2283,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2296,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -2256,7 +2337,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2349,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2362,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2322,7 +2403,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2415,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2428,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2445,7 +2526,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2538,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2551,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2651,7 +2732,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2663,7 +2744,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2676,7 +2757,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2698,7 +2779,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +2791,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +2804,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2757,7 +2838,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2850,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2863,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2848,7 +2929,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +2941,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +2954,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2950,7 +3031,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2962,7 +3043,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2975,7 +3056,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -3102,7 +3183,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3195,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3208,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Row) GetKey() []byte {
@@ -3164,7 +3245,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3257,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3270,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -3261,7 +3342,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3354,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3367,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3407,7 +3488,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3419,7 +3500,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3432,7 +3513,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3681,7 +3762,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3693,7 +3774,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3706,7 +3787,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3769,7 +3850,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +3862,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +3875,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3859,7 +3940,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +3952,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +3965,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3935,7 +4016,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4028,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4041,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3999,7 +4080,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4011,7 +4092,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4024,7 +4105,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -4070,7 +4151,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4082,7 +4163,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4095,7 +4176,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -4170,7 +4251,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4182,7 +4263,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4195,7 +4276,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -4252,7 +4333,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4345,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4358,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4400,7 +4481,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4493,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4506,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4497,7 +4578,7 @@ type ZoneHealth struct {
 
 func (x *ZoneHealth) Reset() {
 	*x = ZoneHealth{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4509,7 +4590,7 @@ func (x *ZoneHealth) String() string {
 func (*ZoneHealth) ProtoMessage() {}
 
 func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4522,7 +4603,7 @@ func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ZoneHealth.ProtoReflect.Descriptor instead.
 func (*ZoneHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ZoneHealth) GetName() string {
@@ -4558,7 +4639,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4570,7 +4651,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4583,7 +4664,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4649,7 +4730,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4661,7 +4742,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4674,7 +4755,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4752,7 +4833,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4764,7 +4845,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4777,7 +4858,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4861,7 +4942,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4873,7 +4954,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4886,7 +4967,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4958,7 +5039,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4970,7 +5051,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4983,7 +5064,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -5062,7 +5143,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5074,7 +5155,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5087,7 +5168,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -5158,7 +5239,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5170,7 +5251,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5183,7 +5264,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -5221,7 +5302,7 @@ type TableChange struct {
 
 func (x *TableChange) Reset() {
 	*x = TableChange{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5233,7 +5314,7 @@ func (x *TableChange) String() string {
 func (*TableChange) ProtoMessage() {}
 
 func (x *TableChange) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5246,7 +5327,7 @@ func (x *TableChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
 func (*TableChange) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TableChange) GetBaseEpoch() uint64 {
@@ -5308,7 +5389,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5320,7 +5401,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5333,7 +5414,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -5354,7 +5435,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5366,7 +5447,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5379,7 +5460,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -5406,7 +5487,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5418,7 +5499,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5431,7 +5512,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5460,7 +5541,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5553,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5566,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5543,7 +5624,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5555,7 +5636,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5568,7 +5649,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5604,7 +5685,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +5697,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +5710,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{58}
+	return file_wire_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5649,7 +5730,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5661,7 +5742,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5674,7 +5755,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{59}
+	return file_wire_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5702,7 +5783,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +5795,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +5808,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{60}
+	return file_wire_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5769,7 +5850,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5781,7 +5862,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5794,7 +5875,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{61}
+	return file_wire_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5846,10 +5927,19 @@ const file_wire_proto_rawDesc = "" +
 	"\x06follow\x18Z \x01(\v2\x12.ringmaster.FollowR\x06followJ\x04\b\b\x10\t\"9\n" +
 	"\x06Follow\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\x12\x17\n" +
-	"\await_ms\x18\x02 \x01(\rR\x06waitMs\"Z\n" +
+	"\await_ms\x18\x02 \x01(\rR\x06waitMs\"\x92\x01\n" +
 	"\fCallerClaims\x12\x19\n" +
 	"\bend_user\x18\x01 \x01(\bR\aendUser\x12/\n" +
-	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
+	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\x126\n" +
+	"\n" +
+	"attachment\x18\x03 \x01(\v2\x16.ringmaster.AttachmentR\n" +
+	"attachment\"l\n" +
+	"\n" +
+	"Attachment\x12\x16\n" +
+	"\x06client\x18\x01 \x01(\tR\x06client\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12\x14\n" +
+	"\x05lease\x18\x03 \x01(\x06R\x05lease\x12\x16\n" +
+	"\x06number\x18\x04 \x01(\x04R\x06number\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\tR\x06values\"\xc6\x06\n" +
@@ -6329,196 +6419,198 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
 	(*Call)(nil),               // 2: ringmaster.Call
 	(*Follow)(nil),             // 3: ringmaster.Follow
 	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
-	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
-	(*Question)(nil),           // 6: ringmaster.Question
-	(*Hurry)(nil),              // 7: ringmaster.Hurry
-	(*TogetherReplies)(nil),    // 8: ringmaster.TogetherReplies
-	(*AskErasures)(nil),        // 9: ringmaster.AskErasures
-	(*ListActors)(nil),         // 10: ringmaster.ListActors
-	(*ReadPage)(nil),           // 11: ringmaster.ReadPage
-	(*ActorList)(nil),          // 12: ringmaster.ActorList
-	(*ListedActor)(nil),        // 13: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 14: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 15: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 16: ringmaster.ReadActor
-	(*ActorState)(nil),         // 17: ringmaster.ActorState
-	(*PendingSends)(nil),       // 18: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 19: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 20: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 21: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 22: ringmaster.EventPosition
-	(*EventList)(nil),          // 23: ringmaster.EventList
-	(*Event)(nil),              // 24: ringmaster.Event
-	(*AskOutcome)(nil),         // 25: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 26: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 27: ringmaster.Reply
-	(*CallBatch)(nil),          // 28: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 29: ringmaster.ReplyBatch
-	(*Route)(nil),              // 30: ringmaster.Route
-	(*RaftBatch)(nil),          // 31: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 32: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 33: ringmaster.Row
-	(*SnapshotAck)(nil),        // 34: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 35: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 36: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 37: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 38: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 39: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 40: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 41: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 42: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 43: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 44: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 45: ringmaster.ClusterHealth
-	(*ZoneHealth)(nil),         // 46: ringmaster.ZoneHealth
-	(*JoiningNode)(nil),        // 47: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 48: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 49: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 50: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 51: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 52: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 53: ringmaster.TableUpdate
-	(*TableChange)(nil),        // 54: ringmaster.TableChange
-	(*TableRequest)(nil),       // 55: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 56: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 57: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 58: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 59: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 60: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 61: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 62: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 63: ringmaster.Mastership
-	(*RequestID)(nil),          // 64: ringmaster.RequestID
-	(*Cause)(nil),              // 65: ringmaster.Cause
-	(*TraceContext)(nil),       // 66: ringmaster.TraceContext
-	(*FindActors)(nil),         // 67: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 68: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 69: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 70: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 71: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 72: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 73: ringmaster.ReadUnlock
-	(*EnterGate)(nil),          // 74: ringmaster.EnterGate
-	(*LeaveGate)(nil),          // 75: ringmaster.LeaveGate
-	(*IndexStatus)(nil),        // 76: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 77: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 78: ringmaster.LockedActor
-	(*EventRow)(nil),           // 79: ringmaster.EventRow
-	(*Rejection)(nil),          // 80: ringmaster.Rejection
-	(*Member)(nil),             // 81: ringmaster.Member
-	(*AppliedRow)(nil),         // 82: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 83: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 84: ringmaster.DamageReport
-	(*Backlog)(nil),            // 85: ringmaster.Backlog
-	(*ContendedActor)(nil),     // 86: ringmaster.ContendedActor
-	(*TransactionCounts)(nil),  // 87: ringmaster.TransactionCounts
-	(*Assignment)(nil),         // 88: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 89: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 90: ringmaster.StandingState
-	(*Table)(nil),              // 91: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 92: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 93: ringmaster.Purges
-	(*CrashRecords)(nil),       // 94: ringmaster.CrashRecords
+	(*Attachment)(nil),         // 5: ringmaster.Attachment
+	(*CallerClaim)(nil),        // 6: ringmaster.CallerClaim
+	(*Question)(nil),           // 7: ringmaster.Question
+	(*Hurry)(nil),              // 8: ringmaster.Hurry
+	(*TogetherReplies)(nil),    // 9: ringmaster.TogetherReplies
+	(*AskErasures)(nil),        // 10: ringmaster.AskErasures
+	(*ListActors)(nil),         // 11: ringmaster.ListActors
+	(*ReadPage)(nil),           // 12: ringmaster.ReadPage
+	(*ActorList)(nil),          // 13: ringmaster.ActorList
+	(*ListedActor)(nil),        // 14: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 15: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 16: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 17: ringmaster.ReadActor
+	(*ActorState)(nil),         // 18: ringmaster.ActorState
+	(*PendingSends)(nil),       // 19: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 20: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 21: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 22: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 23: ringmaster.EventPosition
+	(*EventList)(nil),          // 24: ringmaster.EventList
+	(*Event)(nil),              // 25: ringmaster.Event
+	(*AskOutcome)(nil),         // 26: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 27: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 28: ringmaster.Reply
+	(*CallBatch)(nil),          // 29: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 30: ringmaster.ReplyBatch
+	(*Route)(nil),              // 31: ringmaster.Route
+	(*RaftBatch)(nil),          // 32: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 33: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 34: ringmaster.Row
+	(*SnapshotAck)(nil),        // 35: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 36: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 37: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 38: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 39: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 40: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 41: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 42: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 43: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 44: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 45: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 46: ringmaster.ClusterHealth
+	(*ZoneHealth)(nil),         // 47: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 48: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 49: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 50: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 51: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 52: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 53: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 54: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 55: ringmaster.TableChange
+	(*TableRequest)(nil),       // 56: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 57: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 58: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 59: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 60: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 61: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 62: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 63: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 64: ringmaster.Mastership
+	(*RequestID)(nil),          // 65: ringmaster.RequestID
+	(*Cause)(nil),              // 66: ringmaster.Cause
+	(*TraceContext)(nil),       // 67: ringmaster.TraceContext
+	(*FindActors)(nil),         // 68: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 69: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 70: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 71: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 72: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 73: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 74: ringmaster.ReadUnlock
+	(*EnterGate)(nil),          // 75: ringmaster.EnterGate
+	(*LeaveGate)(nil),          // 76: ringmaster.LeaveGate
+	(*IndexStatus)(nil),        // 77: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 78: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 79: ringmaster.LockedActor
+	(*EventRow)(nil),           // 80: ringmaster.EventRow
+	(*Rejection)(nil),          // 81: ringmaster.Rejection
+	(*Member)(nil),             // 82: ringmaster.Member
+	(*AppliedRow)(nil),         // 83: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 84: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 85: ringmaster.DamageReport
+	(*Backlog)(nil),            // 86: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 87: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 88: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 89: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 90: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 91: ringmaster.StandingState
+	(*Table)(nil),              // 92: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 93: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 94: ringmaster.Purges
+	(*CrashRecords)(nil),       // 95: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	64, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	65, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
-	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	66, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	65, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	66, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	7,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
+	67, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
-	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	10, // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	67, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	68, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	11, // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	16, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	21, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	25, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	69, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	9,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	70, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	71, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	72, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	73, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
-	7,  // 20: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
-	74, // 21: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
-	75, // 22: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
-	64, // 23: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
-	27, // 24: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
-	10, // 25: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	67, // 26: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	13, // 27: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	76, // 28: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	15, // 29: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	14, // 30: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	13, // 31: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	77, // 32: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	20, // 33: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	18, // 34: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	78, // 35: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	19, // 36: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	22, // 37: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	24, // 38: ringmaster.EventList.events:type_name -> ringmaster.Event
-	22, // 39: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	22, // 40: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	79, // 41: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	64, // 42: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 43: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	80, // 44: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 45: ringmaster.Reply.code:type_name -> ringmaster.Code
-	80, // 46: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 47: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	27, // 48: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	30, // 49: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	81, // 50: ringmaster.Route.members:type_name -> ringmaster.Member
-	33, // 51: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	82, // 52: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	83, // 53: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	81, // 54: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	36, // 55: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	84, // 56: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	52, // 57: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	38, // 58: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	37, // 59: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	85, // 60: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	86, // 61: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
-	87, // 62: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
-	50, // 63: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	51, // 64: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	88, // 65: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	45, // 66: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	47, // 67: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	48, // 68: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	49, // 69: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	85, // 70: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	47, // 71: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	46, // 72: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	84, // 73: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	89, // 74: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	89, // 75: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	38, // 76: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	90, // 77: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	91, // 78: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	54, // 79: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	91, // 80: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	92, // 81: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	92, // 82: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	63, // 83: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	93, // 84: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	94, // 85: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	6,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
+	5,  // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
+	11, // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	68, // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	69, // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	12, // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	17, // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	22, // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	26, // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	70, // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	10, // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	71, // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	72, // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	73, // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	74, // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	8,  // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
+	75, // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
+	76, // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
+	65, // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
+	28, // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	11, // 26: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	68, // 27: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	14, // 28: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	77, // 29: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	16, // 30: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	15, // 31: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	14, // 32: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	78, // 33: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	21, // 34: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	19, // 35: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	79, // 36: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	20, // 37: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	23, // 38: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	25, // 39: ringmaster.EventList.events:type_name -> ringmaster.Event
+	23, // 40: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	23, // 41: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	80, // 42: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	65, // 43: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 44: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	81, // 45: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 46: ringmaster.Reply.code:type_name -> ringmaster.Code
+	81, // 47: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 48: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	28, // 49: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	31, // 50: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	82, // 51: ringmaster.Route.members:type_name -> ringmaster.Member
+	34, // 52: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	83, // 53: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	84, // 54: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	82, // 55: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	37, // 56: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	85, // 57: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	53, // 58: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	39, // 59: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	38, // 60: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	86, // 61: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	87, // 62: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	88, // 63: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	51, // 64: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	52, // 65: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	89, // 66: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	46, // 67: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	48, // 68: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	49, // 69: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	50, // 70: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	86, // 71: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	48, // 72: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	47, // 73: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	85, // 74: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	90, // 75: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	90, // 76: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	39, // 77: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	91, // 78: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	92, // 79: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	55, // 80: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	92, // 81: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	93, // 82: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	93, // 83: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	64, // 84: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	94, // 85: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	95, // 86: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6533,7 +6625,7 @@ func file_wire_proto_init() {
 	file_ringmaster_index_proto_init()
 	file_ringmaster_limits_proto_init()
 	file_ringmaster_transaction_proto_init()
-	file_wire_proto_msgTypes[4].OneofWrappers = []any{
+	file_wire_proto_msgTypes[5].OneofWrappers = []any{
 		(*Question_List)(nil),
 		(*Question_Find)(nil),
 		(*Question_Indexes)(nil),
@@ -6551,7 +6643,7 @@ func file_wire_proto_init() {
 		(*Question_EnterGate)(nil),
 		(*Question_LeaveGate)(nil),
 	}
-	file_wire_proto_msgTypes[9].OneofWrappers = []any{
+	file_wire_proto_msgTypes[10].OneofWrappers = []any{
 		(*ReadPage_List)(nil),
 		(*ReadPage_Find)(nil),
 	}
@@ -6561,7 +6653,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

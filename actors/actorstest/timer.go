@@ -129,6 +129,9 @@ func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 			reply = w.run(s, actors.Input{Method: m, Payload: w.payloadOf(s, c), Fired: fired})
 		}
 		if isDurable(reply) {
+			if c.GetName() == protocol.PresenceTimer {
+				w.runDepartures(s.id)
+			}
 			if fired.GetGiveUp() {
 				w.t.Logf("timer %q of %s is discarded; a cluster would keep it for 'ringmaster failing'", c.GetName(), s.id)
 			}

@@ -243,7 +243,13 @@ func (w *World) apply(s *actorRecord, e actors.Effects) {
 	if s.live != nil {
 		s.live.Taken()
 	}
+	for _, b := range e.Broadcasts {
+		s.broadcast(b)
+	}
 	for _, m := range e.Sends {
+		if m.GetKind() == protocol.LeaseKind { // a World has no nodes
+			continue
+		}
 		w.noteForeign(s.id, m.GetKind())
 		s.notePublished(m)
 		w.sends = append(w.sends, &Send{

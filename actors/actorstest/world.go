@@ -42,6 +42,8 @@ type World struct {
 	events []actors.Event
 	// lastTask is the ID of the newest task.
 	lastTask uint64
+	// lastMember numbers the clients that join.
+	lastMember int
 	// answers are the replies to commands with an idempotency key.
 	answers map[answerKey]answer
 	// fakes maps a task's full name to the function given to Fake.
@@ -69,6 +71,7 @@ type actorRecord struct {
 	erasures    int
 	failures    failures
 	publishedTo []actors.ActorID
+	members     []*Member
 }
 
 // New returns a World with these behaviors and no actors yet. Their declared schedules begin at

@@ -183,6 +183,8 @@ type Observer struct {
 	// TaskAttempt receives each attempt of a task that ends on this node. outcome is one of the
 	// constants such as [AttemptSucceeded].
 	TaskAttempt func(kind, name, outcome string, took time.Duration)
+	// Broadcast receives the broadcasts of committed turns.
+	Broadcast func(*messages.Broadcast)
 	// Panicked receives the stacks of handlers that panicked.
 	Panicked    func(id actors.ActorID, stack []byte)
 	Coordinator func(coordinator.Event)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/lease"
 	"github.com/ringmaster/ringmaster/actors/internal/purge"
 	"github.com/ringmaster/ringmaster/actors/internal/topic"
 	"github.com/ringmaster/ringmaster/actors/replica"
@@ -52,6 +53,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	behaviors[ring.SystemKind] = ringowner.Behavior()
 	behaviors[actors.SubscriptionKind] = subscription.Behavior()
+	behaviors[protocol.LeaseKind] = lease.Behavior()
 	behaviors[protocol.TopicKind] = topic.Behavior()
 	behaviors[protocol.TopicKind].SetFaults(cfg.Faults)
 

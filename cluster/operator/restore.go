@@ -219,8 +219,8 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 				if err := r.checkLevel(ctx, feature.Subscriptions.Level(), "the backup has subscriptions, which need"); err != nil {
 					return err
 				}
-			case k.GetKind() == protocol.TopicKind:
-				if err := r.checkLevel(ctx, feature.Relations.Level(), "the backup has topics, which need"); err != nil {
+			case protocol.IsHiddenKind(k.GetKind()):
+				if err := r.checkLevel(ctx, feature.Relations.Level(), "the backup has topics or presence, which need"); err != nil {
 					return err
 				}
 			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):

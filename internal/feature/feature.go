@@ -68,6 +68,7 @@ var (
 	TimerTransactions  = add(5, "transactions of timers and task results")
 	Asks               = add(5, "asks")
 	Relations          = add(5, "topics, and watches between actors")
+	Presence           = add(5, "presence and broadcasts")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

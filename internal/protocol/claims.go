@@ -66,3 +66,14 @@ func EncodeClaims(endUser bool, claims map[string][]string) *messages.CallerClai
 	}
 	return m
 }
+
+// TicketGrant is what a ticket allows in one kind.
+type TicketGrant struct {
+	Kind string `json:"kind"`
+	// The holder may use the actors whose key is one of Keys, or continues one of KeyPrefixes.
+	Keys        []string `json:"keys,omitempty"`
+	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	// Methods and ReadState are as in the ticket, for these actors only.
+	Methods   []string `json:"methods,omitempty"`
+	ReadState bool     `json:"read_state,omitempty"`
+}

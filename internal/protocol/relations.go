@@ -15,7 +15,7 @@ const (
 	// WatchedBucket and WatchersBucket are keyed by KIND/KEY.
 	WatchedBucket  = "~watched"
 	WatchersBucket = "~watchers"
-	// CountsBucket has one entry, under CountsKey: a messages.RelationCounts.
+	// CountsBucket has a messages.RelationCounts under CountsKey; see also SummaryKey.
 	CountsBucket = "~counts"
 	CountsKey    = "relations"
 )
@@ -48,10 +48,12 @@ const (
 	ProbeMethod = "(probe)"
 )
 
-// IsRelationMethod reports whether a method is one of those.
+// IsRelationMethod reports whether a method is one of those, or maintains the members of an actor.
 func IsRelationMethod(name string) bool {
-	return strings.HasPrefix(name, "(") &&
-		slices.Contains([]string{WatchMethod, UnwatchMethod, WatchEndedMethod, FailingMethod, ProbeMethod}, name)
+	return strings.HasPrefix(name, "(") && slices.Contains([]string{
+		WatchMethod, UnwatchMethod, WatchEndedMethod, FailingMethod, ProbeMethod,
+		ResumeMethod, RightsMethod, DetachMethod, LeaseExpiredMethod, CheckMembersMethod, AfterDeparturesMethod,
+	}, name)
 }
 
 // NoticePrefix starts the correlation ID of a notice. The ID of its watch follows.
@@ -60,9 +62,9 @@ const NoticePrefix = "\x00watch "
 // IsNotice reports whether a send, which may be nil, is a notice.
 func IsNotice(s *messages.Send) bool { return strings.HasPrefix(s.GetCorrelationId(), NoticePrefix) }
 
-// IsAboutRelation reports whether the runtime has made an actor's send, for a topic or a watch.
+// IsAboutRelation reports whether the runtime has made an actor's send, for a topic, a watch or a member.
 func IsAboutRelation(s *messages.Send) bool {
-	return s.GetKind() == TopicKind || IsRelationMethod(s.GetMethod()) || IsNotice(s)
+	return IsHiddenKind(s.GetKind()) || IsRelationMethod(s.GetMethod()) || IsNotice(s) || IsDeparture(s)
 }
 
 const (
@@ -78,4 +80,7 @@ const (
 )
 
 // IsRuntimeTimer reports whether a timer belongs to the runtime, and not to its actor's code.
-func IsRuntimeTimer(c *messages.TimerChange) bool { return IsExpiry(c) || c.GetName() == FailingTimer }
+func IsRuntimeTimer(c *messages.TimerChange) bool { return IsExpiry(c) || IsRelationTimer(c.GetName()) }
+
+// IsRelationTimer reports whether the timer with a name runs one of the methods of [IsRelationMethod].
+func IsRelationTimer(name string) bool { return name == FailingTimer || name == PresenceTimer }

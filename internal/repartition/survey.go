@@ -104,7 +104,7 @@ func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 		s.events++
 		s.lastEvent[p.Kind] = s.events
 	case *messages.TimerChange:
-		if p.Kind != protocol.TopicKind && v.GetName() != protocol.FailingTimer { // users know nothing of these
+		if !protocol.IsHiddenKind(p.Kind) && !protocol.IsRelationTimer(v.GetName()) { // users know nothing of these
 			s.timers++
 		}
 	case *messages.Work:

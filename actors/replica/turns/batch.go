@@ -47,7 +47,7 @@ func (r *Request) Query() bool { return r.Method != nil && r.Method.Query && r.D
 // discarding of a timer, and the upkeep of relations. They are the way out for an actor that can't be activated.
 func (r *Request) NeedsState() bool {
 	if r.Fired != nil {
-		return !r.Fired.GetGiveUp() && r.Fired.GetName() != protocol.FailingTimer
+		return !r.Fired.GetGiveUp() && !protocol.IsRelationTimer(r.Fired.GetName())
 	}
 	return r.Method != nil && !r.puts() && !protocol.IsRelationMethod(r.Method.Name)
 }

@@ -334,8 +334,8 @@ func (f *selectedTurns) countEffects(t *messages.Turn) {
 	f.cancellations += len(t.GetCanceledTasks()) + len(t.GetStoppedTasks())
 	f.events += len(t.GetEvents())
 	for _, send := range t.GetSends() {
-		ofSubscriber := send.GetKind() == protocol.TopicKind && send.GetMethod() != protocol.TopicPublish
-		if ofSubscriber || protocol.IsRelationMethod(send.GetMethod()) {
+		ofRelation := protocol.IsHiddenKind(send.GetKind()) && send.GetMethod() != protocol.TopicPublish
+		if ofRelation || protocol.IsRelationMethod(send.GetMethod()) {
 			continue
 		}
 		f.sends++

@@ -84,7 +84,7 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 	if err != nil {
 		return err
 	}
-	if parsed.Kind == actors.SystemKind || parsed.Kind == protocol.TopicKind {
+	if parsed.Kind == actors.SystemKind || protocol.IsHiddenKind(parsed.Kind) {
 		return nil
 	}
 	switch value := parsed.Value.(type) {

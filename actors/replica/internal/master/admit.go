@@ -286,7 +286,7 @@ func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 			Message: fmt.Sprintf("%s.%s is a command, but the call marks it as a query; the caller and this node have different contracts",
 				c.GetKind(), c.GetMethod()),
 		}
-	case method != nil && method.Internal && c.GetCause() == nil:
+	case method != nil && method.Internal && c.GetCause() == nil && c.GetClaims().GetAttachment() == nil: // only nodes attach
 		return &messages.Reply{
 			Code:    messages.Code_CODE_INVALID,
 			Message: fmt.Sprintf("%s is internal: only sends, timers and the results of tasks can call it", method),

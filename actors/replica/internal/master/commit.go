@@ -167,7 +167,10 @@ func (m *Master) sendReplies(b *batch) {
 		m.ledger.answer(g.req, g.reply)
 	}
 	m.env.RecordSpans(b.spans)
-	b.replies, b.answers, b.spans = nil, nil, nil
+	for _, message := range b.broadcasts {
+		m.env.Cfg.Broadcast(message)
+	}
+	b.replies, b.answers, b.spans, b.broadcasts = nil, nil, nil, nil
 	m.env.At("replica.answered")
 }
 

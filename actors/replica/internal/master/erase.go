@@ -52,9 +52,9 @@ func (rc *recorder) toOtherPartitions(s *messages.Send) (sends []*messages.Send)
 }
 
 // erasedSender returns the name under which an erasure waits for the sends of an actor. All workers of maps in a
-// partition share one, because the sends with their results outlive them. So do all topics.
+// partition share one, because the sends with their results outlive them. So do all topics and leases.
 func (m *Master) erasedSender(id actors.ActorID) actors.ActorID {
-	if id.Kind == protocol.TopicKind {
+	if protocol.IsHiddenKind(id.Kind) {
 		return allTopics(m.env.Cfg.PartitionOf(id.Kind, id.Key))
 	}
 	if protocol.IsMapWorker(id.Key) {

@@ -23,6 +23,8 @@ import (
 //  3. That partition sends protocol.TopicErase to its topics that store messages.
 //  4. With each of these turns, the partition logs the erasure of an actor that stands for all its topics. So it is purged,
 //     and the erasure is pending until the topics' sends so far have ended.
+//
+// Leases have the keys of their holders, so their partitions are noted and purged in the same way.
 
 func topicNotes(kind string) []byte { return protocol.TopicNotes(apply.ActorTag(kind, "")) }
 
@@ -34,7 +36,9 @@ func allTopics(partition uint64) actors.ActorID {
 // noteTopics takes step 1.
 func (rc *recorder) noteTopics(a *activation, sends []*messages.Send) {
 	for _, s := range sends {
-		if s.GetKind() == protocol.TopicKind && (s.GetMethod() == protocol.TopicPublish || s.GetMethod() == protocol.TopicUnsubscribe) {
+		method := s.GetMethod()
+		leavesKey := method == protocol.TopicPublish || method == protocol.TopicUnsubscribe || method == protocol.LeaseHold
+		if leavesKey && protocol.IsHiddenKind(s.GetKind()) {
 			rc.addNote(a.pt, topicNotes(a.ID.Kind), rc.env.Cfg.PartitionOf(s.GetKind(), s.GetKey()))
 		}
 	}

@@ -86,6 +86,8 @@ type batch struct {
 	replies []gatedReply
 	// spans are recorded after the commit.
 	spans []library.FinishedSpan
+	// broadcasts are sent after the commit.
+	broadcasts []*messages.Broadcast
 	// otherEffects is set if a turn has effects besides its state and answer; see apply.HasOtherEffects.
 	otherEffects bool
 	// erases is set if a turn erases its actor.

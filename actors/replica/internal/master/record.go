@@ -98,6 +98,10 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		e.DurationUs = t.tookMicroseconds()
 		e.Caller = t.req.Call.GetCaller()
 	}
+	if len(done.Broadcasts) > 0 && rc.env.Cfg.Broadcast != nil {
+		rc.pipeline.open.broadcasts = append(rc.pipeline.open.broadcasts, done.Broadcasts...)
+		size += broadcastBytes(done.Broadcasts)
+	}
 	if s := done.Spans; s != nil {
 		rc.pipeline.open.spans = append(rc.pipeline.open.spans, s.Finished...)
 		t.untracedTimers = s.UntracedTimers
@@ -329,6 +333,14 @@ func otherEffectsBytes(e *messages.Turn) int {
 		n += taskBytes(task)
 	}
 	return n + binary.MaxVarintLen64*(len(e.GetCanceledTasks())+len(e.GetStoppedTasks()))
+}
+
+// broadcastBytes counts toward an entry's size although the entry lacks broadcasts, so that the limit of entries bounds them.
+func broadcastBytes(list []*messages.Broadcast) (n int) {
+	for _, b := range list {
+		n += len(b.GetJson())
+	}
+	return n
 }
 
 // taskBytes estimates what a new task adds to its entry.

@@ -86,6 +86,8 @@ type preparedTurn struct {
 	act  *activation
 	turn *turn
 	row  *messages.PreparedTurn
+	// broadcasts are not in the row, so another master sends none.
+	broadcasts []*messages.Broadcast
 	// since is the tick from which this master has had the turn, and lockedAt the steady time.
 	since    uint64
 	lockedAt int64
@@ -124,6 +126,7 @@ func (ts *transactions) lock(a *activation, t *turn, row *messages.PreparedTurn)
 func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	ts.env.At("replica.prepare")
 	p := ts.lock(a, t, preparedRow(a, t, done))
+	p.broadcasts = done.Broadcasts
 	if t.Atomic != nil {
 		t.began = t.Atomic.GetBegan()
 	} else if t.began == 0 {
@@ -269,6 +272,7 @@ func (ts *transactions) recordAnswer(p *preparedTurn) {
 	t.decision = p.decision
 	if why == nil {
 		done := effectsOf(p.row)
+		done.Broadcasts = p.broadcasts
 		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
 	} else {
 		ts.recorder.record(a, t, ts.rejected(p), &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})

@@ -46,6 +46,8 @@ type Config struct {
 	// Subscription receives the key of an actor of actors.SubscriptionKind when this node
 	// becomes its master, and when an operator changes it. It must not block, and may be nil.
 	Subscription func(key string)
+	// Broadcast receives the broadcasts of committed turns, on the loop; it may be nil.
+	Broadcast func(*messages.Broadcast)
 	// Panicked receives the stack of each handler that panicked, on the loop; it may be nil.
 	Panicked func(id actors.ActorID, stack []byte)
 	// KindsOf returns the kinds of actors that another node serves; empty: unknown. Any

@@ -33,7 +33,7 @@ func (l *Log) Sent(c *messages.Call) {
 // lacks its caller gives answers that the history does not explain.
 func (l *Log) checkCaller(x *actors.Execution) {
 	in := x.Input
-	if in.Caller == "" {
+	if in.Caller == "" || in.Claims.GetAttachment() != nil { // a node makes the request of a join
 		return
 	}
 	sent := l.callers[namedRequest{x.Actor, in.Method.Name, string(in.Payload), in.Caller}]

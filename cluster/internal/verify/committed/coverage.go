@@ -17,12 +17,12 @@ func (l *Log) cover(r *Turn) {
 		c.Method(m.String()).Answer(t.GetRejection())
 	}
 	for _, change := range t.GetTimers() {
-		if timer := change.GetTimer(); timer != nil && !protocol.IsExpiry(change) {
+		if timer := change.GetTimer(); timer != nil && !protocol.IsRuntimeTimer(change) {
 			c.Expect(coverage.Timer(kind, timer.GetMethod()))
 		}
 	}
 	switch {
-	case r.HandlesRelation():
+	case r.HandlesRelation(), protocol.IsDeparture(r.request):
 	case r.timer != nil && m != nil:
 		c.Effects[coverage.Timer(kind, r.Method)]++
 	case r.task != nil && t.GetCause().GetWork() != nil:

@@ -96,6 +96,7 @@ type Log struct {
 	relations map[actors.ActorID]map[relationKey]*relation
 	topics    map[string]map[subscription]*subscriber
 	erasedAt  map[actors.ActorID]uint64
+	members   map[actors.ActorID]map[string]*messages.PresenceMember
 	// askWaits has the turns that wait for answers, and answeredAsks the answers that are not checked yet.
 	askWaits     map[askingTurn]askWait
 	answeredAsks []*consistency.Op
@@ -249,6 +250,7 @@ func New(cfg Config) *Log {
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
 		relations: map[actors.ActorID]map[relationKey]*relation{}, topics: map[string]map[subscription]*subscriber{},
 		erasedAt: map[actors.ActorID]uint64{}, askWaits: map[askingTurn]askWait{},
+		members:  map[actors.ActorID]map[string]*messages.PresenceMember{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
 	}
 }

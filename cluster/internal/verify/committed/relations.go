@@ -55,6 +55,7 @@ func (l *Log) relationsOf(r *Turn) {
 	l.checkNotices(r)
 	if r.Message.GetState().GetDeleted() {
 		delete(l.relations, r.Actor)
+		delete(l.members, r.Actor)
 	}
 	if r.Message.GetErasure() != nil {
 		l.erasedAt[r.Actor] = r.Index
@@ -83,7 +84,9 @@ func (l *Log) relationsWritten(r *Turn) {
 		key := relationKey{w.GetBucket(), string(w.GetKey())}
 		value := &messages.Relation{}
 		switch {
-		case key.bucket == protocol.CountsBucket:
+		case key.bucket == protocol.CountsBucket, isMemberIndex(key.bucket):
+		case key.bucket == protocol.MembersBucket:
+			l.memberWritten(r, w)
 		case w.GetDeleted():
 			delete(l.relations[r.Actor], key)
 			if key.bucket == protocol.WatchersBucket && r.Method != protocol.UnwatchMethod {

@@ -236,7 +236,7 @@ func (s *Stream) Open() (busy []string, later []int64) {
 	s.retries(func(at int64) { later = append(later, at) })
 	for id, timers := range s.timers {
 		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) && id.Kind != protocol.TopicKind {
+			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) && !protocol.IsHiddenKind(id.Kind) {
 				later = append(later, set.due())
 			}
 		}

@@ -171,8 +171,8 @@ func (l *Log) NextDue(horizon int64) int64 {
 	last := int64(0)
 	l.retries(func(at int64) { last = max(last, at) })
 	for id, timers := range l.timers {
-		if id.Kind == actors.SystemKind || id.Kind == protocol.TopicKind {
-			continue // their timers only age the grants of the limiter, and look for lost sends
+		if id.Kind == actors.SystemKind || protocol.IsHiddenKind(id.Kind) {
+			continue // their timers only age the grants of the limiter, and look for lost sends and nodes
 		}
 		b := l.behavior(id.Kind)
 		isRun := b != nil && runlist.IsWorkflow(b)
