@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
@@ -26,6 +27,7 @@ func stageCircle(seed uint64) (Config, func(w *World)) {
 	cfg, _ := stageTransactions(seed)
 	slow := seed%4 == 2
 	if slow {
+		cfg.Limits, cfg.CoordinatorLimits = virtual.RandomLimits(virtual.Stream(seed, "limits"))
 		cfg.Limits.SendWindow = 2
 	}
 	return inCircle(cfg, func(w *World) {
@@ -46,16 +48,26 @@ func inCircle(cfg Config, body func(w *World)) (Config, func(w *World)) {
 	return cfg, body
 }
 
-// One seed in eight takes backups, and restores the last one. Half of those restore it into more partitions.
 func TestCircle(t *testing.T) {
 	testkit.Slow(t)
+	probes := runBesideMarket(t, stageCircle, inCircle, startCircle)
+	if len(probes) > 0 && probes[committed.ProbeAsked]+probes[committed.ProbeMessage] == 0 {
+		t.Error("no answer and no message was checked")
+	}
+}
+
+// runBesideMarket runs the seeds of a stage whose behaviors with adds, and whose clients start starts. It returns their probes.
+// One seed in eight takes backups, and restores the last one. Half of those restore it into more partitions.
+func runBesideMarket(
+	t *testing.T, stage func(uint64) (Config, func(*World)), with func(Config, func(*World)) (Config, func(*World)), start func(*World),
+) map[string]int {
 	probes := map[string]int{}
 	for _, seed := range seeds(t, 16) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			var saved Backup
-			cfg, body := stageCircle(seed)
+			cfg, body := stage(seed)
 			if seed%8 == 0 {
-				cfg, body = inCircle(stageArchivedMarket(seed, startCircle, func(b Backup) { saved = b }))
+				cfg, body = with(stageArchivedMarket(seed, start, func(b Backup) { saved = b }))
 			}
 			addUp(probes, Test(t, cfg, body).Probes)
 			if saved == nil || t.Failed() {
@@ -65,8 +77,8 @@ func TestCircle(t *testing.T) {
 				saved = repartitioned(t, saved, 4)
 			}
 			cfg, _ = stageRestoredDeals(seed, saved)
-			r := Run(inCircle(cfg, func(w *World) {
-				startCircle(w)
+			r := Run(with(cfg, func(w *World) {
+				start(w)
 				w.Sleep(w.cfg.Duration)
 			}))
 			if !r.OK() {
@@ -78,9 +90,7 @@ func TestCircle(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(probes)) {
 		t.Logf("%8d %s", probes[name], name)
 	}
-	if len(probes) > 0 && probes[committed.ProbeAsked]+probes[committed.ProbeMessage] == 0 {
-		t.Error("no answer and no message was checked")
-	}
+	return probes
 }
 
 func TestValuesThatAreNotDerived(t *testing.T) {

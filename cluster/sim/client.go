@@ -43,6 +43,8 @@ type Client struct {
 	answers  []*messages.Reply
 	// heard is the newest answer, for failure reports.
 	heard *messages.Reply
+	// joins counts the calls of Join.
+	joins int
 	// acked counts all successful operations.
 	acked int
 	// busySince is when the operation in progress began; -1: none.

@@ -16,7 +16,8 @@ import (
 // clientEnv creates and lists all clients of a run, and holds what they share.
 type clientEnv struct {
 	*core
-	all []*Client
+	all     []*Client
+	members *members
 	// laterChecks check the answers that are not part of the history.
 	laterChecks []func(*committed.Answers)
 	// liveValues maps digests to the replies of live queries.
@@ -51,7 +52,7 @@ const (
 
 func newClientEnv(c *core) *clientEnv {
 	return &clientEnv{
-		core: c, liveValues: map[string]*messages.Reply{},
+		core: c, members: &members{core: c}, liveValues: map[string]*messages.Reply{},
 		keyed: map[keyedRequest]bool{}, keys: map[string]*actorPool{}, restoredKeys: map[string][]string{},
 	}
 }

@@ -32,6 +32,8 @@ const (
 	NeedsTransactions Need = "transactions"
 	// NeedsRelations: behaviors that ask, publish and watch.
 	NeedsRelations Need = "asks, topics and watches"
+	// NeedsPresence: a behavior with actors.Presence, and clients that join.
+	NeedsPresence Need = "presence"
 	// NeedsLiveQueries: clients that run live queries; see actors.Query.Live.
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
@@ -125,8 +127,10 @@ var defects = []Defect{
 	{"index-built-from-rows", "the build of an index sees changes that are only in the log", NeedsIndexChanges},
 	{"index-entry-left", "a changed or deleted actor leaves no old index entry", NeedsIndexes},
 	{"index-unmaintained", "a master maintains indexes that its program does not declare", NeedsIndexChanges},
+	{"join-overtakes-departure", "joins and departures alternate", NeedsPresence},
 	{"keep-speculation", "effects that depend on a refused proposal are discarded", NeedsCommands},
 	{"learner-ahead", "a new replica takes part after it knows its configuration", NeedsSteps},
+	{"lease-expiry-ignored", "the members equal the open connections", NeedsPresence},
 	{"live-buckets-ignored", "a write to a bucket reaches the followers of its actor", NeedsLiveQueries},
 	{"live-from-the-past", "a live query never goes back in time", NeedsLiveQueries},
 	{"live-inexact-index", "the reply of a live query holds at its index", NeedsLiveQueries},
@@ -140,6 +144,7 @@ var defects = []Defect{
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},
 	{"notice-lost", "each watcher gets one notice of a deletion", NeedsRelations},
 	{"numbers-reused", "sends after a recovery are delivered", NeedsDisasters},
+	{"old-connection-detaches", "the members equal the open connections", NeedsPresence},
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
 	{"outbox-replayed", "a send takes effect once", NeedsSends},
 	{"prepared-not-running", "a prepared request is neither fenced nor repeated after a failover", NeedsTransactions},

@@ -32,6 +32,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stageTransactions(seed)
 	case d.Needs == NeedsRelations:
 		return stageCircle(seed)
+	case d.Needs == NeedsPresence:
+		return stageHalls(seed)
 	case d.Needs == NeedsArchive:
 		return stageArchiveOutage(seed)
 	case d.Needs == NeedsDisasters && strings.HasPrefix(d.Name, "archive-"):

@@ -74,6 +74,9 @@ func (f *finalChecks) conclude() {
 	f.finishClients()
 	f.fleet.SettleClocks()
 	f.settlePending()
+	if f.settler.awaitMembers() {
+		f.settlePending()
+	}
 	if !f.mixed() {
 		f.committed.CheckDeclared(f.served())
 	}
@@ -84,6 +87,7 @@ func (f *finalChecks) conclude() {
 	f.finishWatchers()
 	f.checkDirectory()
 	f.fleet.FreezeClocks()
+	f.clients.members.frozen = true
 	if f.clients.jumpsClocks() {
 		f.settler.awaitPending(catchUpTime) // timers may have started tasks until now
 	}
