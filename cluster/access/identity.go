@@ -121,6 +121,9 @@ type Identity struct {
 	// Keys and KeyPrefixes name the actors of an end user, who may use no others.
 	Keys        []string `json:"keys,omitempty"`
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	// Grants has the kind, keys, methods and ReadState of each grant of a ticket. The identity may then do what any of them
+	// may. It has no keys of its own, so a node that does not know this field allows nothing.
+	Grants []*Identity `json:"grants,omitempty"`
 	// TicketKey is the ticket key of the client's token, if the client may issue tickets.
 	TicketKey string `json:"-"`
 
@@ -155,6 +158,9 @@ func (i *Identity) complete() *Identity {
 		i.permissions |= ReadState
 	}
 	i.ReadState = i.permissions&ReadState != 0
+	for _, g := range i.Grants {
+		i.permissions |= g.complete().permissions
+	}
 	return i
 }
 

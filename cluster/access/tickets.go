@@ -62,13 +62,31 @@ func (r *ruleSet) ticket(text, key string) (*Identity, error) {
 	if !issuer.Valid(expires) {
 		expires = issuer.expires
 	}
+	i := &Identity{Roles: []string{RoleUser}, Methods: []string{}}
+	if len(t.Grants) == 0 {
+		i = granted(issuer, t)
+	} else {
+		for _, part := range t.Parts() {
+			g := granted(issuer, part)
+			i.Grants = append(i.Grants, g)
+			i.Kinds = append(i.Kinds, g.Kinds...)
+		}
+		i.Kinds = slices.Compact(slices.Sorted(slices.Values(i.Kinds)))
+	}
+	i.Name, i.Claims, i.expires = t.Subject, t.Claims, expires
+	i.User = userID(ticketSource, t.Subject)
+	r.verifiedTickets.put(hash, nil, i.complete(), len(text)+len(i.Grants)*identityBytes)
+	return i, nil
+}
+
+// granted returns the rights that both an issuer and a ticket without grants have.
+func granted(issuer *Identity, t *tickets.Ticket) *Identity {
 	kinds, keys := t.Scope()
 	if allowed := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return !issuer.allowsKind(Call, k) }); len(allowed) > 0 {
 		kinds = allowed
 	}
 	kind := kinds[0] // the issuer has the same rights for all of them
 	i := &Identity{
-		Name: t.Subject, User: userID(ticketSource, t.Subject), Claims: t.Claims, expires: expires,
 		Roles: []string{RoleUser}, Kinds: kinds, Keys: keys, KeyPrefixes: t.KeyPrefixes, Methods: []string{},
 		ReadState: t.ReadState && issuer.Allows(ReadState, kind, ""),
 	}
@@ -77,6 +95,5 @@ func (r *ruleSet) ticket(text, key string) (*Identity, error) {
 			i.Methods = append(i.Methods, method)
 		}
 	}
-	r.verifiedTickets.put(hash, nil, i.complete(), len(text))
-	return i, nil
+	return i
 }

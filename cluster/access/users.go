@@ -79,6 +79,9 @@ func (i *Identity) AllowsActor(p Permission, id actors.ActorID, method string) b
 	if !i.EndUser() {
 		return i.Allows(p, id.Kind, method)
 	}
+	if len(i.Grants) > 0 {
+		return slices.ContainsFunc(i.Grants, func(g *Identity) bool { return g.AllowsActor(p, id, method) })
+	}
 	if isListing(p, id, method) {
 		return i.Has(p&^View) && slices.Contains(i.Kinds, id.Kind) && slices.Contains(i.Methods, method)
 	}
@@ -102,6 +105,9 @@ func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) st
 	if messages.IsBuiltin(method) {
 		p |= Admin | ReadState
 	}
+	if g := i.nearestGrant(id); g != nil {
+		return g.LacksActor(p, id, method)
+	}
 	switch {
 	case !i.EndUser():
 	case isListing(p, id, method) && !slices.Contains(i.Methods, method):
@@ -119,6 +125,16 @@ func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) st
 		return fmt.Sprintf("access to the method %.80q", method)
 	}
 	return i.Lacks(p, id.Kind, method)
+}
+
+// nearestGrant returns a grant for an actor, or else one for its kind, or nil.
+func (i *Identity) nearestGrant(id actors.ActorID) (nearest *Identity) {
+	for _, g := range i.Grants {
+		if slices.Contains(g.Kinds, id.Kind) && (nearest == nil || g.allowsKey(id.Key)) {
+			nearest = g
+		}
+	}
+	return nearest
 }
 
 // checkUserName returns an error if the name or subject of an end user is invalid or revoked.

@@ -18,10 +18,11 @@ import (
 
 // Ticket describes what an end user may do. It is signed, not encrypted: its holder can read it.
 type Ticket struct {
-	// Actor is the only actor that the holder may use. For several actors, set Kinds instead.
+	// Actor is the only actor that the holder may use. For several actors, set Grants instead.
 	Actor actors.ActorID
 	// Methods are the commands and queries that the holder may call, follow and wait for.
-	// "(delete)" allows deleting the actors, and "(list)" listing them.
+	// "(delete)" allows deleting the actors, and "(list)" listing them. The name of a kind's join allows presence,
+	// and the full name of a public event's type allows following it.
 	Methods []string
 	// ReadState allows reading the actor's state, events and history.
 	ReadState bool
@@ -37,7 +38,14 @@ type Ticket struct {
 	// continues one of KeyPrefixes. Both are plain text, and a prefix ends in a slash, as in "alice/".
 	// A ticket has at most 16 kinds, and 16 keys and prefixes.
 	Kinds, Keys, KeyPrefixes []string
+
+	// Grants replaces Actor, Kinds, Methods and ReadState. Each of up to 16 grants has its own keys and methods, so a prefix for
+	// a shared kind opens no private one.
+	Grants []Grant
 }
+
+// Grant is what a ticket allows in one kind. It has a Kind, and Keys, KeyPrefixes, Methods and ReadState as in [Ticket].
+type Grant = tickets.Grant
 
 // Issue signs a ticket with the backend's token. It contacts no node, so it cannot know the
 // token's rights: nodes check them when the ticket is used.

@@ -1,6 +1,9 @@
 package apitypes
 
-import "github.com/ringmaster/ringmaster/cluster/access"
+import (
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
 
 // AccessView is the response of GET /v1/access: the caller and what it may do.
 type AccessView struct {
@@ -14,6 +17,8 @@ type AccessView struct {
 	// Keys and KeyPrefixes name the actors of an end user.
 	Keys        []string `json:"keys,omitempty"`
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	// Grants replace Methods, Keys and KeyPrefixes for a ticket that has them.
+	Grants []protocol.TicketGrant `json:"grants,omitempty"`
 	// Claims are what handlers see besides the name.
 	Claims map[string][]string `json:"claims,omitempty"`
 	// Permissions is the union of the roles' permissions.

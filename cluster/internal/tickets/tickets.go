@@ -36,6 +36,10 @@ const (
 	methodsMax = 64
 	// scopeMax limits the kinds of a ticket, and separately its keys and prefixes.
 	scopeMax = 16
+	// eventNameBytesMax limits the full name of a public event, which a ticket lists among its methods.
+	eventNameBytesMax = 255
+	// bytesMax keeps a ticket within the limit of headers.
+	bytesMax = 48 << 10
 	// clockSkew is how far the issuer's clock may be ahead of a node's.
 	clockSkew = time.Minute
 	// mediaType is the typ of the header. It distinguishes tickets from OIDC tokens (RFC 8725).
@@ -54,6 +58,25 @@ type Ticket struct {
 	Lifetime  time.Duration
 
 	Kinds, Keys, KeyPrefixes []string
+	Grants                   []Grant
+}
+
+// Grant is ticket.Grant.
+type Grant = protocol.TicketGrant
+
+// Parts returns a ticket for each grant, or the ticket itself if it has none.
+func (t *Ticket) Parts() []*Ticket {
+	if len(t.Grants) == 0 {
+		return []*Ticket{t}
+	}
+	parts := make([]*Ticket, len(t.Grants))
+	for i, g := range t.Grants {
+		parts[i] = &Ticket{
+			Kinds: []string{g.Kind}, Keys: g.Keys, KeyPrefixes: g.KeyPrefixes, Methods: g.Methods, ReadState: g.ReadState,
+			Subject: t.Subject, Claims: t.Claims, Lifetime: t.Lifetime,
+		}
+	}
+	return parts
 }
 
 // Scope returns the kinds and the keys of a ticket, whether it names one actor or several.
@@ -79,10 +102,14 @@ type payload struct {
 	Kinds       []string `json:"kinds,omitempty"`
 	Keys        []string `json:"keys,omitempty"`
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	Grants      []Grant  `json:"grants,omitempty"`
 }
 
 // Check returns the first mistake in a ticket.
 func (t *Ticket) Check() error {
+	if len(t.Grants) > 0 {
+		return t.checkGrants()
+	}
 	if err := t.checkScope(); err != nil {
 		return err
 	}
@@ -95,7 +122,7 @@ func (t *Ticket) Check() error {
 		return fmt.Errorf("the ticket's lifetime is %v; it must be between 1s and 24h", t.Lifetime)
 	}
 	for _, m := range t.Methods {
-		if m == "" || len(m) > actors.KindBytesMax {
+		if m == "" || len(m) > eventNameBytesMax || (len(m) > actors.KindBytesMax && !strings.Contains(m, ".")) {
 			return fmt.Errorf("the ticket's method %.80q is not the name of a method", m)
 		}
 	}
@@ -104,6 +131,24 @@ func (t *Ticket) Check() error {
 	}
 	if err := protocol.CheckClaims(t.Claims); err != nil {
 		return fmt.Errorf("the ticket's %w", err)
+	}
+	return nil
+}
+
+func (t *Ticket) checkGrants() error {
+	switch {
+	case t.Actor != (actors.ActorID{}) || t.ReadState || len(t.Kinds)+len(t.Keys)+len(t.KeyPrefixes)+len(t.Methods) > 0:
+		return errors.New("the ticket has grants, and also kinds, keys, methods or read_state outside them; move those into a grant")
+	case len(t.Grants) > scopeMax:
+		return fmt.Errorf("the ticket has %d grants; the limit is %d", len(t.Grants), scopeMax)
+	}
+	for i, part := range t.Parts() {
+		if len(part.Keys)+len(part.KeyPrefixes) == 0 {
+			return fmt.Errorf("grant %d of the ticket has neither keys nor key prefixes", i+1)
+		}
+		if err := part.Check(); err != nil {
+			return fmt.Errorf("grant %d: %w", i+1, err)
+		}
 	}
 	return nil
 }
@@ -181,11 +226,14 @@ func Sign(token string, t Ticket, now time.Time) (text string, expires time.Time
 	p := payload{
 		Subject: t.Subject, IssuedAt: *jwt.NewNumericDate(now), Expiry: *jwt.NewNumericDate(now.Add(cmp.Or(t.Lifetime, LifetimeDefault))),
 		Kind: t.Actor.Kind, Key: t.Actor.Key, Methods: t.Methods, ReadState: t.ReadState, Claims: t.Claims,
-		Kinds: t.Kinds, Keys: t.Keys, KeyPrefixes: t.KeyPrefixes,
+		Kinds: t.Kinds, Keys: t.Keys, KeyPrefixes: t.KeyPrefixes, Grants: t.Grants,
 	}
 	text, err = jwt.Signed(signer).Claims(&p).Serialize()
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("sign the ticket: %w", err)
+	}
+	if len(text) > bytesMax {
+		return "", time.Time{}, fmt.Errorf("the ticket has %d bytes; the limit is %d", len(text), bytesMax)
 	}
 	return text, p.Expiry.Time(), nil
 }
@@ -227,7 +275,7 @@ func Verify(text, publicKey string, now time.Time) (t *Ticket, expires time.Time
 	t = &Ticket{
 		Actor: actors.ActorID{Kind: p.Kind, Key: p.Key}, Methods: p.Methods, ReadState: p.ReadState,
 		Subject: p.Subject, Claims: p.Claims, Lifetime: expires.Sub(issued),
-		Kinds: p.Kinds, Keys: p.Keys, KeyPrefixes: p.KeyPrefixes,
+		Kinds: p.Kinds, Keys: p.Keys, KeyPrefixes: p.KeyPrefixes, Grants: p.Grants,
 	}
 	return t, expires, t.Check()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // ticketRequest is the body of POST /v1/tickets.
@@ -27,11 +28,39 @@ type ticketRequest struct {
 	Kinds       []string `json:"kinds,omitempty"`
 	Keys        []string `json:"keys,omitempty"`
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+
+	Grants []protocol.TicketGrant `json:"grants,omitempty"`
+}
+
+// addGrants turns a request into grants, and adds those of --grant.
+func (t *ticketRequest) addGrants(texts []string) error {
+	if len(texts) == 0 {
+		return nil
+	}
+	for _, kind := range t.Kinds {
+		t.Grants = append(t.Grants, protocol.TicketGrant{
+			Kind: kind, Keys: t.Keys, KeyPrefixes: t.KeyPrefixes, Methods: t.Methods, ReadState: t.ReadState,
+		})
+	}
+	t.Kinds, t.Keys, t.KeyPrefixes, t.Methods, t.ReadState = nil, nil, nil, nil, false
+	for _, text := range texts {
+		kind, rest, _ := strings.Cut(text, "/")
+		end := strings.LastIndex(rest, "=")
+		if end < 1 {
+			return exit.Errorf(exit.Usage, "--grant %.80q is not KIND/KEY=METHODS, such as match/eu/=Join,Move", text)
+		}
+		g := protocol.TicketGrant{Kind: kind, Keys: []string{rest[:end]}, Methods: strings.Fields(strings.ReplaceAll(rest[end+1:], ",", " "))}
+		if strings.HasSuffix(rest[:end], "/") {
+			g.Keys, g.KeyPrefixes = nil, g.Keys
+		}
+		t.Grants = append(t.Grants, g)
+	}
+	return nil
 }
 
 func accessTicketCommand(env *cli.Env) *cobra.Command {
 	var r nodeapi.Remote
-	var claims []string
+	var claims, grants []string
 	t := ticketRequest{Claims: map[string][]string{}}
 	c := &cobra.Command{
 		Use:   "ticket KIND/KEY",
@@ -42,6 +71,7 @@ URL as ?ticket=TICKET.
 
 For several actors, separate kinds by commas, or add --prefix. The ticket then
 allows the key, and all keys that continue a prefix, in each of the kinds.
+For actors with other keys or methods, add --grant.
 
 The command needs a token from 'ringmaster access token NAME --tickets'. The
 ticket never allows more than that token, and ends when it is revoked.`,
@@ -55,7 +85,7 @@ ticket never allows more than that token, and ends when it is revoked.`,
 			if !found {
 				return exit.Errorf(exit.Usage, "%.80q is not an actor; write KIND/KEY, such as counter/alice", args[0])
 			}
-			if strings.Contains(t.Kind, ",") || len(t.KeyPrefixes) > 0 {
+			if strings.Contains(t.Kind, ",") || len(t.KeyPrefixes)+len(grants) > 0 {
 				t.Kinds = strings.Split(t.Kind, ",")
 				t.Keys = []string{t.Key}
 				t.Kind, t.Key = "", ""
@@ -67,7 +97,7 @@ ticket never allows more than that token, and ends when it is revoked.`,
 				}
 				t.Claims[name] = append(t.Claims[name], value)
 			}
-			return issueTicket(c.Context(), env, &r, &t)
+			return issueTicket(c.Context(), env, &r, &t, grants)
 		},
 	}
 	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
@@ -75,18 +105,22 @@ ticket never allows more than that token, and ends when it is revoked.`,
 	f.StringVar(&t.Subject, "subject", "", "name of the end user")
 	f.StringSliceVar(&t.Methods, "method", nil, "methods that the user may call; comma-separated or repeated")
 	f.StringArrayVar(&t.KeyPrefixes, "prefix", nil, "also allow the keys that continue this text, such as alice/; repeatable")
+	f.StringArrayVar(&grants, "grant", nil, "also allow KIND/KEY=METHODS; a key that ends in a slash is a prefix; repeatable")
 	f.BoolVar(&t.ReadState, "read-state", false, "allow reading the actor's state, events and history")
 	f.StringArrayVar(&claims, "claim", nil, "NAME=VALUE for handlers; repeat a name for a list")
 	f.StringVar(&t.Lifetime, "lifetime", "15m", "time until the ticket expires, at most 24h")
 	return c
 }
 
-func issueTicket(ctx context.Context, env *cli.Env, r *nodeapi.Remote, t *ticketRequest) error {
+func issueTicket(ctx context.Context, env *cli.Env, r *nodeapi.Remote, t *ticketRequest, grants []string) error {
 	switch {
 	case t.Subject == "":
 		return exit.Errorf(exit.Usage, "--subject is missing; it names the end user")
 	case len(t.Methods) == 0 && !t.ReadState:
 		return exit.Errorf(exit.Usage, "--method is missing; name the methods that the user may call")
+	}
+	if err := t.addGrants(grants); err != nil {
+		return err
 	}
 	c, err := r.NewClient()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
@@ -73,6 +74,11 @@ func (a *Access) serveAccess(w http.ResponseWriter, r *http.Request) {
 		Keys: c.Keys, KeyPrefixes: c.KeyPrefixes, Claims: c.Claims,
 	}
 	view.Roles = append(view.Roles, c.Roles...)
+	for _, g := range c.Grants {
+		view.Grants = append(view.Grants, tickets.Grant{
+			Kind: g.Kinds[0], Keys: g.Keys, KeyPrefixes: g.KeyPrefixes, Methods: g.Methods, ReadState: g.ReadState,
+		})
+	}
 	httpio.WriteJSON(w, http.StatusOK, view)
 }
 

@@ -41,6 +41,8 @@ type ticketRequest struct {
 	Kinds       []string `json:"kinds"`
 	Keys        []string `json:"keys"`
 	KeyPrefixes []string `json:"key_prefixes"`
+
+	Grants []tickets.Grant `json:"grants"`
 }
 
 // claimValues is a text or a list of texts in JSON.
@@ -88,8 +90,10 @@ func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *
 	if p != nil {
 		return nil, p
 	}
-	if p := ts.check(r, c, t); p != nil {
-		return nil, p
+	for _, part := range t.Parts() {
+		if p := ts.check(r, c, part); p != nil {
+			return nil, p
+		}
 	}
 	text, expires, err := tickets.Sign(c.Credentials.Token, *t, time.Now())
 	if err != nil {
@@ -124,16 +128,19 @@ func (ts *Tickets) check(r *http.Request, c *auth.Caller, t *tickets.Ticket) *ht
 	return nil
 }
 
-// checkMethod returns a problem unless one of the kinds has a method that clients may call.
+// checkMethod returns a problem unless one of the kinds has a method that clients may call, or such a join or public event.
 func (ts *Tickets) checkMethod(kinds []string, method string) (p *httpio.Problem) {
 	if method == routes.Deletion || method == routes.Listing {
 		return nil
 	}
 	for _, kind := range kinds {
+		k := ts.Kinds.Get(kind)
 		switch m, unknown := ts.Kinds.Callable(kind, method, false); {
+		case k != nil && k.Behavior.PublicEvents()[method] != nil:
+			return nil
 		case unknown != nil:
 			p = cmp.Or(p, httpio.NotFound(unknown))
-		case m.Internal:
+		case m.Internal && m.Method != k.Behavior.JoinMethod():
 			p = httpio.Invalid("%s.%s is internal, so no ticket can allow it", kind, method)
 		default:
 			return nil
@@ -159,7 +166,7 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpi
 	t := &tickets.Ticket{
 		Actor: actors.ActorID{Kind: in.Kind, Key: in.Key}, Methods: in.Methods, ReadState: in.ReadState,
 		Subject: in.Subject, Claims: make(map[string][]string, len(in.Claims)),
-		Kinds: in.Kinds, Keys: in.Keys, KeyPrefixes: in.KeyPrefixes,
+		Kinds: in.Kinds, Keys: in.Keys, KeyPrefixes: in.KeyPrefixes, Grants: in.Grants,
 	}
 	for name, values := range in.Claims {
 		t.Claims[name] = values

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -51,6 +52,25 @@ func (r keyRange) covers(later keyRange) bool {
 	return r == later || (r.isPrefix && strings.HasPrefix(later.text, r.text))
 }
 
+// listable returns an identity with the keys of those grants of a user that allow a list.
+func listable(user *access.Identity, q actors.ListQuery) *access.Identity {
+	if len(user.Grants) == 0 {
+		return user
+	}
+	needs := access.View
+	if q.States {
+		needs = access.ReadState
+	}
+	all := &access.Identity{}
+	for _, g := range user.Grants {
+		if g.AllowsActor(needs, actors.ActorID{Kind: q.Kind}, routes.Listing) {
+			all.Keys = append(all.Keys, g.Keys...)
+			all.KeyPrefixes = append(all.KeyPrefixes, g.KeyPrefixes...)
+		}
+	}
+	return all
+}
+
 // ownRanges returns the user's keys that start with a prefix, in order and without overlaps.
 func ownRanges(user *access.Identity, prefix string) (ranges []keyRange) {
 	var all []keyRange
@@ -81,7 +101,7 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 	if q.CountOnly && (q.Descending || q.States) {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: "a count has neither an order nor states"}
 	}
-	ranges := ownRanges(l.user, q.Prefix)
+	ranges := ownRanges(listable(l.user, q), q.Prefix)
 	if q.Descending {
 		slices.Reverse(ranges)
 	}
