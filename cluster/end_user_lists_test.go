@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -19,7 +20,7 @@ import (
 // issue returns a ticket for alice.
 func (s *site) issue(token string, t ticket.Ticket) string {
 	s.t.Helper()
-	t.Subject = "alice"
+	t.Subject = cmp.Or(t.Subject, "alice")
 	text, err := ticket.Issue(token, t)
 	s.must(err)
 	return text

@@ -225,6 +225,7 @@ func (w *walk) route(route string) bool {
 		w.batchRoute(route)
 	case route == liveRoute:
 		w.liveRoute()
+	case route == "GET /v1/socket": // see TestSocketCallsAndLiveQueries
 	case linkCalls("", 1)[route] != nil:
 		w.linkRoute(route)
 	case slices.Contains(harmlessRoutes, route):

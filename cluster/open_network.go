@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/presence"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -28,6 +29,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 		versions = append(versions, &messages.KindVersion{Kind: b.Kind(), Version: b.Version()})
 	}
 	o.system = newSystem(p.self.GetNodeId(), p.logger)
+	p.relay = presence.NewRelay(o.system, p.members.Others)
 	p.links, err = transport.Start(transport.Config{
 		System: o.system, NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), Version: p.cfg.Version,
 		Level: p.self.GetLevel(), Behaviors: versions, ClusterID: p.store.ClusterID(), Listen: p.cfg.PeerListen,

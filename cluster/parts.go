@@ -25,6 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
+	"github.com/ringmaster/ringmaster/cluster/internal/presence"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
@@ -60,6 +61,7 @@ type parts struct {
 
 	port    net.Listener
 	links   *transport.Transport
+	relay   *presence.Relay
 	gossip  *gossip.Gossip
 	keyring *keyring.Node
 

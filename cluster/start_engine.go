@@ -132,7 +132,7 @@ func (p *parts) engineConfig(o *opening, loops []*loop.Loop, awake chan<- struct
 		Faults: p.cfg.Faults, Logger: p.logger, Fatal: p.failure.fail,
 		Observer: node.Observer{
 			Replica: p.cfg.observe, Supervisor: p.stats.Supervised, RingOwner: p.stats.OwnerActed, Panicked: p.stats.Panicked,
-			Subscription: func(key string) { p.delivery.Wake(key) }, TaskAttempt: p.attempts.Ended,
+			Subscription: func(key string) { p.delivery.Wake(key) }, TaskAttempt: p.attempts.Ended, Broadcast: p.relay.Publish,
 		},
 	}
 	if dev := p.cfg.devClock; dev != nil {

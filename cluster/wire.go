@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/internal/presence"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,7 +16,7 @@ func wireTypes() []proto.Message {
 	return []proto.Message{
 		&messages.RaftBatch{}, &messages.SnapshotChunk{}, &messages.SnapshotAck{},
 		&messages.RepairRequest{}, &messages.RepairResponse{},
-		&messages.Call{}, &messages.Reply{},
+		&messages.Call{}, &messages.Reply{}, &messages.Broadcasts{},
 		&messages.NodeReport{}, &messages.TableUpdate{}, &messages.TableRequest{},
 		&messages.TransferMastership{}, &messages.MasterAnnounce{},
 		&messages.ReplicaCheck{}, &messages.ReplicaGone{},
@@ -31,7 +32,7 @@ func wireTypes() []proto.Message {
 // only the replica of their partition reaches them.
 func wireTargets() []string {
 	return []string{
-		ringowner.NodeName, replica.InboxName, coordinator.CallsName, ringowner.Name, bootstrap.Name,
+		ringowner.NodeName, replica.InboxName, coordinator.CallsName, ringowner.Name, bootstrap.Name, presence.RelayName,
 		"coordinator/", // answers to what a coordinator forwarded
 	}
 }

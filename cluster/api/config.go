@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -41,6 +42,8 @@ type Config struct {
 	// Forward carries requests for kinds that only other nodes serve. Nil: such requests
 	// fail.
 	Forward http.RoundTripper
+	// Relay carries broadcasts between nodes. Nil: they stay on this node.
+	Relay sockets.Relay
 	// Chaos serves /v1/chaos, which injects faults. Default: such requests are forbidden.
 	Chaos http.Handler
 	// TrustCallers lets Go clients name the caller of their calls, for tests. It has no effect
@@ -141,7 +144,7 @@ type Limits struct {
 	// BatchBytes limits the calls that all batches and streams have in flight, each counted as its
 	// payload plus 2 KiB. Beyond it, streams wait and calls in batches get CODE_OVERLOADED. It
 	// separately limits their unsent replies. One stream may use a quarter of each, and one end user
-	// a quarter of the replies. Default 64 MiB.
+	// a quarter of the replies. The buffers of all WebSockets have another such limit. Default 64 MiB.
 	BatchBytes int
 	// CallStreams limits the open streams of calls. Default 1024.
 	CallStreams int
@@ -156,11 +159,11 @@ type Limits struct {
 	// then cost nearly nothing while there are no changes.
 	WatchWait time.Duration
 	// Heartbeat is the interval of keepalives on a stream without events, for clients and
-	// proxies with an idle timeout. Default 15 s.
+	// proxies with an idle timeout. WebSockets get three times as many. Default 15 s.
 	Heartbeat time.Duration
 
 	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
-	// one over HTTP/1.1 also needs a file descriptor. Default 50000.
+	// one over HTTP/1.1 also needs a file descriptor. It separately limits the WebSockets. Default 50000.
 	LiveQueries int
 	// LiveQueryHeap limits the memory of live queries, waits and their connections; more get status 429. It is at least
 	// enough for LiveQueries streams over HTTP/1.1 without TLS, which need the least. Default 1 GiB.

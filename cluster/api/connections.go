@@ -2,12 +2,12 @@ package api
 
 import (
 	"container/list"
-	"crypto/tls"
 	"net"
 	"net/http"
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -79,9 +79,9 @@ func (s *connections) stateChanged(conn net.Conn, state http.ConnState) {
 	case http.StateNew:
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.byConn[conn] = s.fresh.PushBack(&waitingConnection{conn: conn, end: closeSocket, accepted: time.Now()})
+		s.byConn[conn] = s.fresh.PushBack(&waitingConnection{conn: conn, end: streams.CloseNow, accepted: time.Now()})
 	case http.StateIdle:
-		s.Add(conn, closeSocket)
+		s.Add(conn, streams.CloseNow)
 	default:
 		s.Remove(conn)
 	}
@@ -151,12 +151,4 @@ func (l pacedListener) Accept() (net.Conn, error) {
 		l.connections.awaitRoom()
 	}
 	return conn, err
-}
-
-// closeSocket closes a connection without the last message of TLS, which could block.
-func closeSocket(conn net.Conn) {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
-	}
-	conn.Close()
 }

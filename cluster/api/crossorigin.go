@@ -172,7 +172,7 @@ func (c *crossOrigin) ofMember(r *http.Request, origin string) bool {
 func changes(r *http.Request) bool {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
-		return httpio.OpensStream(r) || r.URL.Path == BackupRowsPath
+		return httpio.OpensStream(r) || r.URL.Path == BackupRowsPath || r.URL.Path == apitypes.SocketPath
 	}
 	return true
 }

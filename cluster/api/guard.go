@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -48,11 +49,7 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	c, err := g.authenticate(r)
 	if err != nil {
 		g.reject(r, c, m.Route, on, err.Error())
-		if errors.Is(err, access.ErrIssuerUnavailable) {
-			g.deny(w, r, issuerUnavailable())
-		} else {
-			g.deny(w, r, unauthenticated())
-		}
+		g.deny(w, r, problemOfCredentials(err))
 		return
 	}
 	if p := g.callers.Limits.Admit(c.Identity); p != nil {
@@ -141,6 +138,23 @@ func (g *guard) authenticate(r *http.Request) (*auth.Caller, error) {
 		c.Identity = identity
 	}
 	return c, err
+}
+
+// authenticateSocket returns the client of a WebSocket, whose token may arrive after its request.
+func (g *guard) authenticateSocket(ctx context.Context, c access.Credentials, address string) (*access.Identity, *httpio.Problem) {
+	identity, err := g.callers.Policy.Authenticate(ctx, c)
+	if err != nil {
+		g.log.Record(access.Entry{Address: address, Action: "GET " + apitypes.SocketPath, Result: access.ResultRejected, Cause: err.Error()})
+		return nil, problemOfCredentials(err)
+	}
+	return identity, nil
+}
+
+func problemOfCredentials(err error) *httpio.Problem {
+	if errors.Is(err, access.ErrIssuerUnavailable) {
+		return issuerUnavailable()
+	}
+	return unauthenticated()
 }
 
 // seesDetails reports whether the client of an open route may see more than its result.

@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
@@ -44,6 +45,7 @@ type Server struct {
 	events *admin.Events
 	// These outlive requests, so the server ends them.
 	links       *links.Server
+	sockets     *sockets.Server
 	audit       *dispatch.Auditor
 	backupViews *admin.BackupViews
 	hub         *hub.Hub
@@ -128,8 +130,9 @@ func (s *Server) Serve(l net.Listener) error {
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.endWatches()
 	linksEnded := s.links.Shutdown()
+	s.sockets.Drain()
 	s.hub.Close()
-	err := cmp.Or(s.http.Shutdown(ctx), s.h2.Shutdown(ctx))
+	err := cmp.Or(s.http.Shutdown(ctx), s.h2.Shutdown(ctx), s.sockets.Wait(ctx))
 	select {
 	case <-linksEnded:
 	case <-ctx.Done():
@@ -141,6 +144,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Close closes all connections immediately.
 func (s *Server) Close() error {
 	s.endWatches()
+	s.sockets.Close()
 	s.hub.Close()
 	s.backupViews.Close()
 	s.h2.Close()

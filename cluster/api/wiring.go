@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 
@@ -22,10 +23,13 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/cluster/internal/presence"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // rpcOverheadBytes is the allowed size of an RPC's request without its payload.
@@ -46,6 +50,7 @@ type parts struct {
 	watches    *streams.Watches
 	hub        *hub.Hub
 	batches    *batch.Metrics
+	sockets    *sockets.Metrics
 	openLinks  prometheus.Gauge
 	rpcOptions []connect.HandlerOption
 }
@@ -58,6 +63,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		timeouts:   httpio.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:    dispatch.NewMetrics(),
 		batches:    batch.NewMetrics(),
+		sockets:    sockets.NewMetrics(cfg.Relay),
 		incomplete: dispatch.NewEvictor(cfg.Limits.RequestBytes),
 		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_client_links",
@@ -73,6 +79,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	live := hub.NewMetrics()
 	collectors := slices.Concat(
 		p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors(), p.incomplete.RequestCollectors(),
+		p.sockets.Collectors(),
 	)
 	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
@@ -198,12 +205,30 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 // wireBatches adds the requests that carry many calls. It returns the name of their gRPC service.
 func (s *Server) wireBatches(life context.Context, p *parts) string {
 	limits := &s.cfg.Limits
-	s.add(batch.NewServer(life, batch.Config{
+	batches := batch.NewServer(life, batch.Config{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Callers: p.callers, Names: p.names, Parser: s.router.actors.Parser,
 		Subscribers: s.router.actors.Subscribers, Pusher: s.pusher, Watches: p.watches, Metrics: p.batches, Logger: s.cfg.Logger,
 		Limits: batch.Limits{Calls: limits.BatchCalls, Bytes: limits.BatchBytes, Streams: limits.CallStreams, BodyBytes: limits.BodyBytes},
-	}).Endpoints(p.rpcOptions))
+	})
+	s.add(batches.Endpoints(p.rpcOptions))
+	s.wireSockets(p, batches)
 	return batch.ServiceName
+}
+
+// wireSockets adds the WebSockets.
+func (s *Server) wireSockets(p *parts, batches *batch.Server) {
+	cfg, limits := &s.cfg, &s.cfg.Limits
+	s.sockets = sockets.NewServer(sockets.Config{
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Batches: batches, Hub: p.hub, Reader: p.reader, Watches: p.watches, Relay: cfg.Relay,
+		Keeper:  presence.NewKeeper(presence.Config{Submit: cfg.Engine.Submit, Table: cfg.Engine.Table, Random: rand.Uint64}),
+		Callers: p.callers, Authenticate: s.guard.authenticateSocket, TrustCallers: cfg.TrustCallers && cfg.Access == nil,
+		Names: p.names, Metrics: p.sockets, Logger: cfg.Logger,
+		Limits: sockets.Limits{
+			Sockets: limits.LiveQueries, MessageBytes: limits.BodyBytes, BufferBytes: limits.BatchBytes,
+			Heartbeat: limits.Heartbeat / sockets.HeartbeatsPerKeepalive, ReadTimeout: limits.BodyTimeout, WriteTimeout: limits.WriteTimeout,
+		},
+	})
+	s.add(httpio.Endpoints{apitypes.SocketPath: httpio.GetOnly(s.sockets.ServeHTTP)})
 }
 
 // wireWorkflows adds the requests for runs. It returns the name of their gRPC service, if the

@@ -5,19 +5,19 @@ import "encoding/json"
 // BatchCall is one call in the body of POST /v1/batch or /v1/read-together.
 type BatchCall struct {
 	// ID is any value, which the result repeats.
-	ID      json.RawMessage `json:"id"`
-	Kind    string          `json:"kind"`
-	Key     string          `json:"key"`
-	Method  string          `json:"method"`
-	Request json.RawMessage `json:"request"`
-	Delete  bool            `json:"delete"`
+	ID      json.RawMessage `json:"id,omitempty"`
+	Kind    string          `json:"kind,omitempty"`
+	Key     string          `json:"key,omitempty"`
+	Method  string          `json:"method,omitempty"`
+	Request json.RawMessage `json:"request,omitempty"`
+	Delete  bool            `json:"delete,omitempty"`
 	// IdempotencyKey is nil if it is absent. An empty one is a mistake.
-	IdempotencyKey *string `json:"idempotency_key"`
-	TimeoutMillis  uint32  `json:"timeout_ms"`
-	MaxLagMillis   uint32  `json:"max_lag_ms"`
-	MinIndex       uint64  `json:"min_index"`
-	Traceparent    string  `json:"traceparent"`
-	Tracestate     string  `json:"tracestate"`
+	IdempotencyKey *string `json:"idempotency_key,omitempty"`
+	TimeoutMillis  uint32  `json:"timeout_ms,omitempty"`
+	MaxLagMillis   uint32  `json:"max_lag_ms,omitempty"`
+	MinIndex       uint64  `json:"min_index,omitempty"`
+	Traceparent    string  `json:"traceparent,omitempty"`
+	Tracestate     string  `json:"tracestate,omitempty"`
 }
 
 // BatchView is the response of POST /v1/batch and /v1/read-together.

@@ -60,6 +60,7 @@ const (
 	ErrorIDReplyMissing      = "RM-0313"
 	ErrorIDConditionNotMet   = "RM-0390"
 	ErrorIDRunFailed         = "RM-0391"
+	ErrorIDNotMember         = "RM-0392"
 )
 
 // entries lists all errors, ordered by ID.
@@ -403,6 +404,11 @@ var entries = []ErrorInfo{
 			"read the failure in the run's status, and the steps in its timeline",
 			"to try again, start a run with a new ID",
 		},
+	},
+	{
+		ErrorIDNotMember, "no longer a member",
+		"The client's grace period ended, the actor dismissed it or was deleted, or a newer connection of the same client replaced this one.",
+		[]string{"join again; treat anything that the membership held, such as a lock, as lost"},
 	},
 }
 

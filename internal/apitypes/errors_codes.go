@@ -19,6 +19,8 @@ const (
 	CodeConditionNotMet = "condition_not_met"
 	// CodeRunFailed is the code of a run that has ended without a result.
 	CodeRunFailed = "run_failed"
+	// CodeNotMember is the code of a membership that has ended.
+	CodeNotMember = "not_member"
 )
 
 // ErrorID returns the error ID for the code of a Problem. missing means that nodes are
@@ -33,6 +35,8 @@ func ErrorID(code string, missing bool) string {
 		return ErrorIDConditionNotMet
 	case CodeRunFailed:
 		return ErrorIDRunFailed
+	case CodeNotMember:
+		return ErrorIDNotMember
 	case CodeNotReady:
 		return ErrorIDNotReady
 	}

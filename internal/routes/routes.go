@@ -146,6 +146,7 @@ var table = []Route{
 	{"POST /ringmaster.batch.BatchService/Invoke", Call, "", "Runs many calls, with binary payloads. Each has its own result."},
 	{"POST /ringmaster.batch.BatchService/Stream", Call, "", "Runs a stream of calls, and streams their results as they finish."},
 	{"POST /v1/live", Call, "", "Streams the replies of many queries, now and whenever they change."},
+	{"GET /v1/socket", Open, "", "Opens a WebSocket. Its first message has the credentials, and each later one is checked."},
 	{"POST /v1/read-together", Call, "", "Runs queries of several actors as of one moment, with JSON."},
 	{"POST /ringmaster.batch.BatchService/ReadTogether", Call, "", "Runs queries as of one moment, with binary payloads."},
 

@@ -23,7 +23,7 @@ var errAccessEnded = errors.New("access ended")
 func (cs Callers) Stream(ctx context.Context) (stream context.Context, release func(), p *httpio.Problem) {
 	return cs.stream(ctx, 1, func(c *Caller, now *access.Identity) bool {
 		return now.AllowsActor(c.Needs, actors.ActorID{Kind: c.Kind, Key: c.Key}, c.Method) &&
-			(c.Needs&access.Call == 0 || sameCaller(c.Identity, now))
+			(c.Needs&access.Call == 0 || SameCaller(c.Identity, now))
 	})
 }
 
@@ -64,8 +64,8 @@ func (cs Callers) CountStream(i *access.Identity) (release func(), p *httpio.Pro
 	return cs.Limits.open(i, 1)
 }
 
-// sameCaller reports whether handlers see two identities as the same caller.
-func sameCaller(a, b *access.Identity) bool {
+// SameCaller reports whether handlers see two identities as the same caller.
+func SameCaller(a, b *access.Identity) bool {
 	return a.Name == b.Name && a.EndUser() == b.EndUser() && maps.EqualFunc(a.Claims, b.Claims, slices.Equal)
 }
 

@@ -161,7 +161,7 @@ func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int
 		weight := s.weight(dispatch.Count(c.call), dispatch.PayloadBytes(c.call))
 		// A batch that waited would keep its body in memory, and nothing limits the number of batches.
 		if p == nil && !s.inFlight.TryAcquire(int64(weight)) {
-			p = httpio.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")
+			p = tooManyInFlight()
 		}
 		q.expect(weight)
 		if p != nil {
@@ -181,4 +181,8 @@ func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int
 		ordered[r.id] = r
 	}
 	return ordered, nil
+}
+
+func tooManyInFlight() *httpio.Problem {
+	return httpio.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")
 }

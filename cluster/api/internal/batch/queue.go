@@ -47,6 +47,8 @@ type queue struct {
 	// added signals new results, and freed new room. complete is closed when the queue is sealed
 	// and has the result of every call.
 	added, freed, complete chan struct{}
+	// wake, if set, is called together with the signal of added. It must not use the queue.
+	wake func()
 
 	mu    sync.Mutex
 	ready []result
@@ -119,6 +121,9 @@ func (q *queue) add(r result) {
 	q.ready = append(q.ready, r)
 	if len(q.ready) == 1 {
 		sched.Notify(q.added)
+		if q.wake != nil {
+			q.wake()
+		}
 	}
 	q.running--
 	if q.sealed && q.running == 0 {

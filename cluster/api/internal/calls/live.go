@@ -36,7 +36,7 @@ func (a *Actors) ServeLive(w http.ResponseWriter, r *http.Request, m *dispatch.M
 func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents, call *messages.Call) {
 	a.ServeEvents(w, r, events.method, call, func(sub *Subscriber, first *hub.Value) (streams.Source, error) {
 		events.subscriber, events.first = sub, first
-		events.firstIsKnown = r.Header.Get(apitypes.HeaderLastEventID) == eventID(first)
+		events.firstIsKnown = r.Header.Get(apitypes.HeaderLastEventID) == DigestText(first)
 		return events, nil
 	})
 }
@@ -83,7 +83,7 @@ func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *mess
 		return nil, nil, httpio.NotFound(u)
 	}
 	if !m.Query {
-		return nil, nil, httpio.Invalid("%s", notAQuery(m))
+		return nil, nil, httpio.Invalid("%s", NotAQuery(m))
 	}
 	id, err := path.id()
 	if err != nil {
@@ -165,10 +165,10 @@ func (e *liveEvents) Close() { e.subscriber.Close() }
 // onmessage.
 func (e *liveEvents) encode(v *hub.Value) ([]byte, error) {
 	if err := actors.FromReply(v.Reply); err != nil {
-		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), ProblemEvent(apitypes.EventRejected, err, e.names)), nil
+		return fmt.Appendf(nil, "id: %s\n%s", DigestText(v), ProblemEvent(apitypes.EventRejected, err, e.names)), nil
 	}
-	line, err := valueJSON(e.method, v)
-	return fmt.Appendf(nil, "id: %s\ndata: %s\n", eventID(v), line), err
+	line, err := ValueJSON(e.method, v)
+	return fmt.Appendf(nil, "id: %s\ndata: %s\n", DigestText(v), line), err
 }
 
 // ProblemEvent returns a server-sent event with an error.
@@ -177,5 +177,5 @@ func ProblemEvent(name string, err error, names *httpio.Names) []byte {
 	return fmt.Appendf(nil, "event: %s\ndata: %s\n\n", name, text)
 }
 
-// eventID needs no position: the first value of a connection is never older than earlier ones.
-func eventID(v *hub.Value) string { return hex.EncodeToString(v.Digest) }
+// DigestText needs no position: the first value of a connection is never older than earlier ones.
+func DigestText(v *hub.Value) string { return hex.EncodeToString(v.Digest) }

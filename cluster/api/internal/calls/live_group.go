@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// queriesPerStream is how many queries of a group count as one stream, and as one request, of an end user.
-	queriesPerStream = 10
+	// QueriesPerStream is how many queries of a group count as one stream, and as one request, of an end user.
+	QueriesPerStream = 10
 	// groupWriteBytes is the size up to which a group joins events. A larger reply is written from the memory that
 	// all its subscribers share.
 	groupWriteBytes = 16 << 10
@@ -62,7 +62,7 @@ type groupQuery struct {
 // OpenGroup returns an empty group for a request with some queries. Its owner must close it.
 func (ss *Subscribers) OpenGroup(r *http.Request, queries int, names *httpio.Names) (*LiveGroup, *httpio.Problem) {
 	g := &LiveGroup{subscribers: ss, names: names, caller: ss.Callers.Of(r.Context()).Identity}
-	count := (queries + queriesPerStream - 1) / queriesPerStream
+	count := (queries + QueriesPerStream - 1) / QueriesPerStream
 	p := ss.Callers.Limits.AdmitN(g.caller, count)
 	if p != nil {
 		return nil, p
@@ -83,7 +83,7 @@ func (ss *Subscribers) OpenGroup(r *http.Request, queries int, names *httpio.Nam
 // Follow adds a query whose permissions are checked. known is the digest of the client's reply, or empty.
 func (g *LiveGroup) Follow(m *dispatch.Method, call *messages.Call, known string) {
 	if !m.Query {
-		g.Refuse(httpio.Invalid("%s", notAQuery(m)))
+		g.Refuse(httpio.Invalid("%s", NotAQuery(m)))
 		return
 	}
 	// A new live query leaves a long poll at its master, so it costs a whole request. Those that a client
@@ -177,7 +177,7 @@ func (g *LiveGroup) advance(q *groupQuery) {
 }
 
 func (g *LiveGroup) addValue(q *groupQuery, v *hub.Value) error {
-	digest := eventID(v)
+	digest := DigestText(v)
 	known := q.known
 	q.known = ""
 	if rejection := actors.FromReply(v.Reply); rejection != nil {
@@ -188,7 +188,7 @@ func (g *LiveGroup) addValue(q *groupQuery, v *hub.Value) error {
 		g.add(fmt.Appendf(nil, "data: {\"call\":%d,\"digest\":%q}\n\n", q.position, digest))
 		return nil
 	}
-	line, err := valueJSON(q.method, v)
+	line, err := ValueJSON(q.method, v)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (s *Services) streamLive(ctx context.Context, m *dispatch.Method, r *servic
 		reply := v.Reply.GetPayload()
 		err := actors.FromReply(v.Reply)
 		if err == nil && json {
-			reply, err = valueJSON(m, v)
+			reply, err = ValueJSON(m, v)
 		}
 		if err == nil {
 			err = send(reply)

@@ -41,7 +41,7 @@ func (ss *Subscribers) Open(ctx context.Context, m *dispatch.Method, call *messa
 // open is Open for a request whose connection the pusher may take over.
 func (ss *Subscribers) open(ctx context.Context, m *dispatch.Method, call *messages.Call, takenOver bool) (*Subscriber, *actors.Error) {
 	if !m.Query {
-		return nil, &actors.Error{Code: actors.CodeInvalid, Message: notAQuery(m)}
+		return nil, &actors.Error{Code: actors.CodeInvalid, Message: NotAQuery(m)}
 	}
 	stream, release, p := ss.Callers.Stream(context.WithoutCancel(ctx))
 	if p != nil {
@@ -91,7 +91,8 @@ func (sub *Subscriber) Move(call *messages.Call) *actors.Error {
 	return sub.subscribe(call)
 }
 
-func notAQuery(m *dispatch.Method) string {
+// NotAQuery explains that a method cannot be a live query.
+func NotAQuery(m *dispatch.Method) string {
 	return m.String() + " is a command; only queries can be followed or awaited"
 }
 
@@ -130,7 +131,7 @@ func (sub *Subscriber) within(ctx context.Context, d time.Duration) (*hub.Value,
 	return sub.Next(ctx)
 }
 
-// valueJSON returns the JSON form of a value that is not a rejection, with a line break.
-func valueJSON(m *dispatch.Method, v *hub.Value) ([]byte, error) {
+// ValueJSON returns the JSON form of a value that is not a rejection, with a line break.
+func ValueJSON(m *dispatch.Method, v *hub.Value) ([]byte, error) {
 	return v.Encoded(hub.JSON, func() ([]byte, error) { return ReplyJSON(m, v.Reply.GetPayload()) })
 }

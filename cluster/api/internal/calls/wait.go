@@ -35,7 +35,7 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	values, p := httpio.ParseQuery(r, untilName)
 	switch {
 	case !m.Query:
-		p = httpio.Invalid("%s. It did not run; call it without %s, then wait for a query", notAQuery(m), untilName)
+		p = httpio.Invalid("%s. It did not run; call it without %s, then wait for a query", NotAQuery(m), untilName)
 	case call.GetMaxLagMs() > 0:
 		p = httpio.Invalid("%s cannot be combined with a stale read; remove the header %s", untilName, apitypes.HeaderRead)
 	}
@@ -58,7 +58,7 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	var body []byte
 	if v.Reply.GetCode() == messages.Code_CODE_OK {
 		var invalid error
-		body, invalid = valueJSON(m, v)
+		body, invalid = ValueJSON(m, v)
 		if invalid != nil {
 			httpio.PartitionProblem(invalid, v.Reply.GetPartition(), a.Names).Write(w)
 			return

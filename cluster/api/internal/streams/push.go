@@ -80,7 +80,7 @@ func (p *Pusher) takeOver(conn net.Conn, source Source) {
 	defer p.mu.Unlock()
 	if p.conns == nil {
 		source.Close()
-		closeNow(conn)
+		CloseNow(conn)
 		return
 	}
 	p.conns[conn] = struct{}{}
@@ -97,15 +97,15 @@ func (p *Pusher) takeOver(conn net.Conn, source Source) {
 func (p *Pusher) Close() {
 	p.mu.Lock()
 	for conn := range p.conns {
-		closeNow(conn)
+		CloseNow(conn)
 	}
 	p.conns = nil
 	p.mu.Unlock()
 	p.running.Wait()
 }
 
-// closeNow closes a connection without TLS's last message, which could block.
-func closeNow(conn net.Conn) {
+// CloseNow closes a connection without TLS's last message, which could block.
+func CloseNow(conn net.Conn) {
 	if secured, ok := conn.(*tls.Conn); ok {
 		conn = secured.NetConn()
 	}

@@ -1,0 +1,195 @@
+package sockets
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/gobwas/ws"
+	"github.com/gobwas/ws/wsutil"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+)
+
+const (
+	// readBufferBytes is kept by every idle socket.
+	readBufferBytes = 1 << 10
+	// helloBytesMax and helloTimeout limit a socket until its client is known.
+	helloBytesMax = 64 << 10
+	helloTimeout  = 10 * time.Second
+	// envelopeBytes is the room for a message's fields besides its request.
+	envelopeBytes = 4 << 10
+	// discardBytesMax limits what a node reads from a closed socket.
+	discardBytesMax = 4 << 20
+)
+
+var (
+	errClosed = errors.New("the client has closed the socket")
+	errNoRoom = errors.New("this node has no room for a large message now; retry later")
+	errFlood  = errors.New("the client sends too many messages that have no effect")
+)
+
+// reader reads the frames of a socket.
+type reader struct {
+	socket *socket
+	// early are the bytes that arrived with the request.
+	early  []byte
+	buffer *bufio.Reader
+	frames wsutil.Reader
+	// greeted is set after the first hello.
+	greeted bool
+}
+
+func newReader(sk *socket, early []byte) *reader {
+	r := &reader{socket: sk, early: early}
+	r.buffer = bufio.NewReaderSize(r, readBufferBytes)
+	r.frames = wsutil.Reader{Source: r.buffer, State: ws.StateServerSide, MaxMessageSize: helloBytesMax, OnIntermediate: r.control}
+	sk.conn.SetReadDeadline(time.Now().Add(helloTimeout))
+	return r
+}
+
+// Read implements io.Reader for the buffer.
+func (r *reader) Read(p []byte) (int, error) {
+	if len(r.early) > 0 {
+		n := copy(p, r.early)
+		r.early = r.early[n:]
+		return n, nil
+	}
+	n, err := r.socket.conn.Read(p)
+	r.socket.silentBeats.Store(0)
+	return n, err
+}
+
+// run reads until the socket ends. Before it waits for a client that is not busy, it moves to a new goroutine: handling a
+// message grows the stack to a multiple of what a wait needs.
+func (r *reader) run() {
+	for {
+		busy, err := r.next()
+		if err != nil {
+			r.fail(err)
+			return
+		}
+		if !busy && r.buffer.Buffered() == 0 {
+			go r.run()
+			return
+		}
+	}
+}
+
+// next handles a message or a control frame. busy means that more such messages are likely.
+func (r *reader) next() (busy bool, err error) {
+	header, err := r.frames.NextFrame()
+	switch {
+	case err != nil:
+		return false, err
+	case header.OpCode.IsControl():
+		return false, r.control(header, &r.frames)
+	case header.OpCode != ws.OpText:
+		return false, ws.ProtocolError("messages are JSON in text frames")
+	}
+	text, err := r.message(header)
+	if err != nil {
+		return false, err
+	}
+	if !r.greeted {
+		r.greeted = true // any other message closes the socket
+		r.frames.MaxMessageSize = int64(r.socket.cfg.Limits.MessageBytes + envelopeBytes)
+		r.socket.conn.SetReadDeadline(time.Time{})
+	}
+	return r.socket.receive(text)
+}
+
+// message reads the rest of a message. A large one takes memory only as it arrives.
+func (r *reader) message(first ws.Header) ([]byte, error) {
+	sk := r.socket
+	text := make([]byte, 0, min(first.Length+1, allowance))
+	if r.greeted && (!first.Fin || first.Length >= allowance) {
+		sk.conn.SetReadDeadline(time.Now().Add(sk.cfg.Limits.ReadTimeout))
+		defer sk.conn.SetReadDeadline(time.Time{})
+	}
+	reserved := 0
+	defer func() { sk.account.release(reserved) }()
+	for {
+		if len(text) == cap(text) {
+			if !sk.account.reserve(len(text)) {
+				return nil, errNoRoom
+			}
+			reserved += len(text)
+			text = slices.Grow(text, len(text))
+		}
+		n, err := r.frames.Read(text[len(text):cap(text)])
+		text = text[:len(text)+n]
+		switch {
+		case errors.Is(err, io.EOF):
+			return text, nil
+		case err != nil:
+			return nil, err
+		case n == 0 && !sk.waste.Allow():
+			return nil, errFlood
+		}
+	}
+}
+
+func (r *reader) control(header ws.Header, body io.Reader) error {
+	sk := r.socket
+	payload := make([]byte, header.Length) // the library has checked the length
+	if _, err := io.ReadFull(body, payload); err != nil {
+		return io.ErrUnexpectedEOF
+	}
+	switch {
+	case header.OpCode == ws.OpClose:
+		sk.close(causeOfClose(payload), nil)
+		return errClosed
+	case !sk.waste.Allow():
+		return errFlood
+	case header.OpCode == ws.OpPing:
+		return r.pong(payload)
+	}
+	return nil
+}
+
+func (r *reader) pong(payload []byte) error {
+	sk := r.socket
+	if !sk.account.reserve(len(payload) + queuedBytes) {
+		return errFlood
+	}
+	sk.out.do(func() {
+		sk.out.control(ws.OpPong, payload)
+		sk.account.release(len(payload) + queuedBytes)
+	})
+	return nil
+}
+
+func causeOfClose(payload []byte) cause {
+	switch status, _ := ws.ParseCloseFrameData(payload); {
+	case status == ws.StatusGoingAway:
+		return byGoingAway
+	case status == ws.StatusNormalClosure || len(payload) == 0:
+		return byClient
+	}
+	return byNetwork
+}
+
+// fail ends the socket after the reader's error.
+func (r *reader) fail(err error) {
+	sk := r.socket
+	_, malformed := errors.AsType[ws.ProtocolError](err)
+	switch {
+	case errors.Is(err, errFlood):
+		sk.close(byFlood, httpio.Overloaded(err.Error()))
+	case errors.Is(err, errNoRoom):
+		sk.close(byUnread, httpio.Overloaded(err.Error()))
+	case errors.Is(err, wsutil.ErrMessageTooLarge):
+		sk.close(byProtocol, httpio.TooLarge(sk.cfg.Limits.MessageBytes))
+	case malformed:
+		sk.close(byProtocol, httpio.Invalid("%.300s", err))
+	default:
+		sk.close(byNetwork, nil)
+	}
+	if !errors.Is(err, errClosed) {
+		_, _ = io.CopyN(io.Discard, sk.conn, discardBytesMax) // until the client closes, or closeTimeout ends
+	}
+	sk.finish()
+}

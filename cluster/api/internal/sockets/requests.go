@@ -1,0 +1,156 @@
+package sockets
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gobwas/ws"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+const (
+	// callBytes is what a call counts toward its socket's buffers until its result is written. Large replies have their own limit.
+	callBytes = 2 << 10
+	// callsMax limits those calls of one socket.
+	callsMax = 1024
+)
+
+// result is the message with the outcome of a call.
+type result struct {
+	Type string `json:"type"`
+	*apitypes.BatchResult
+}
+
+// decode reads a message. An unknown field is an error, because it may be a misspelled idempotency key. With an error, the
+// request has the fields that could be read.
+func decode(text []byte) (*apitypes.SocketRequest, error) {
+	in := &apitypes.SocketRequest{}
+	if !utf8.Valid(text) { // the decoder would replace bytes, and so name another actor
+		return in, ws.ProtocolError("a message is not valid UTF-8")
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	if err := d.Decode(in); err != nil {
+		return in, ws.ProtocolError("a message is malformed: " + strings.TrimPrefix(err.Error(), "json: "))
+	}
+	if len(bytes.TrimSpace(text[d.InputOffset():])) > 0 {
+		return in, ws.ProtocolError("a message has more than one JSON object")
+	}
+	return in, nil
+}
+
+// receive handles a message. busy means that more such messages are likely. An error ends the socket.
+func (sk *socket) receive(text []byte) (busy bool, err error) {
+	defer sk.recovered()
+	in, malformed := decode(text)
+	if malformed == nil && in.Type == apitypes.SocketHello {
+		return false, sk.hello(in)
+	}
+	sk.mu.Lock()
+	defer sk.mu.Unlock()
+	var p *httpio.Problem
+	switch {
+	case sk.closed:
+		return false, net.ErrClosed
+	case malformed != nil && (in.ID == 0 || sk.identity == nil):
+		return false, malformed
+	case sk.identity == nil:
+		return false, ws.ProtocolError(`the first message must be {"type":"hello"}`)
+	case in.ID == 0:
+		return false, ws.ProtocolError("a message has no id; number requests from 1 on")
+	case in.Type != apitypes.SocketBroadcast && in.Type != apitypes.SocketCancel && sk.subscriptions.byID[in.ID] != nil:
+		return false, ws.ProtocolError(fmt.Sprintf("the id %d is in use", in.ID))
+	case malformed != nil:
+		p = httpio.Invalid("%.300s", malformed)
+	default:
+		p = sk.handle(in)
+	}
+	if p != nil {
+		sk.refuse(in, p)
+	}
+	if p != nil && !sk.waste.Allow() {
+		return false, errFlood
+	}
+	return in.Type == apitypes.SocketCall || in.Type == apitypes.SocketBroadcast, nil
+}
+
+func (sk *socket) handle(in *apitypes.SocketRequest) *httpio.Problem {
+	switch in.Type {
+	case apitypes.SocketCall:
+		return sk.call(in)
+	case apitypes.SocketBroadcast:
+		return sk.broadcast(in)
+	case apitypes.SocketLive:
+		return sk.subscribe(in, sk.openLive)
+	case apitypes.SocketEvents:
+		return sk.subscribe(in, sk.openEvents)
+	case apitypes.SocketJoin:
+		return sk.subscribe(in, sk.openMembership)
+	case apitypes.SocketCancel:
+		return sk.cancel(in.ID)
+	}
+	return httpio.Invalid("there is no message of the type %.40q; use call, live, events, join, broadcast or cancel", in.Type)
+}
+
+// refuse answers a message that had no effect.
+func (sk *socket) refuse(in *apitypes.SocketRequest, p *httpio.Problem) {
+	switch in.Type {
+	case apitypes.SocketCall:
+		sk.out.send(in.ID, result{apitypes.SocketResult, &apitypes.BatchResult{Status: p.Status, Error: bodyOf(p)}})
+	case apitypes.SocketBroadcast, apitypes.SocketCancel:
+		sk.out.send(in.ID, &apitypes.SocketMessage{Type: apitypes.SocketRefused, Error: bodyOf(p)})
+	default:
+		sk.sendEnd(in.ID, p)
+	}
+}
+
+func (sk *socket) call(in *apitypes.SocketRequest) *httpio.Problem {
+	if sk.draining {
+		return httpio.ShuttingDown()
+	}
+	if sk.calls == nil {
+		write := sk.writeResults
+		sk.calls = sk.cfg.Batches.NewSocketCalls(sk.identity, sk.address, func() { sk.out.do(write) })
+	}
+	if sk.openCalls.Load() >= callsMax || !sk.account.reserve(callBytes) {
+		return httpio.Overloaded("this socket has too many calls whose results it has not read; the call did not run, retry later")
+	}
+	sk.openCalls.Add(1)
+	p := sk.calls.Start(sk.identity, in.ID, &in.BatchCall)
+	if p != nil {
+		sk.callEnded()
+	}
+	return p
+}
+
+func (sk *socket) callEnded() {
+	sk.openCalls.Add(-1)
+	sk.account.release(callBytes)
+}
+
+func (sk *socket) writeResults() {
+	sk.calls.Take(func(id uint64, r *apitypes.BatchResult) {
+		sk.callEnded()
+		reply := r.Reply
+		r.Reply = nil
+		sk.writeWithReply(id, result{apitypes.SocketResult, r}, reply)
+	})
+}
+
+var replyField, objectEnd = []byte(`,"reply":`), []byte("}")
+
+// writeWithReply writes a message without copying its reply, which is a line of JSON or nil.
+func (sk *socket) writeWithReply(id uint64, message any, reply []byte) {
+	text := encode(message)
+	if reply == nil {
+		sk.out.message(id, text)
+		return
+	}
+	sk.out.message(id, text[:len(text)-1], replyField, bytes.TrimSpace(reply), objectEnd)
+}

@@ -1,0 +1,142 @@
+package sockets
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// roomQueueMax limits the broadcasts that wait at a room.
+	roomQueueMax = 1024
+	// deliveryPause limits one room to a million deliveries per second, so that a crowd can't occupy the node.
+	deliveryPause = time.Microsecond
+	// passDeliveries limits what a room delivers while it holds its lock.
+	passDeliveries = 50_000
+)
+
+// rooms passes broadcasts to the members at this node. It is safe for concurrent use.
+type rooms struct {
+	metrics *Metrics
+	mu      sync.RWMutex
+	byActor map[actors.ActorID]*room
+}
+
+// room has the members of one actor. Its own goroutine serves them, so that senders, links and the engine never wait for that.
+type room struct {
+	// users counts the members, under the lock of rooms.
+	users int
+
+	membersMu sync.Mutex
+	members   map[*membership]struct{}
+
+	queueMu sync.Mutex
+	queue   []*messages.Broadcast
+	running bool
+}
+
+func newRooms(m *Metrics) *rooms { return &rooms{metrics: m, byActor: map[actors.ActorID]*room{}} }
+
+// count changes the number of a room's members, and returns the room.
+func (rs *rooms) count(actor actors.ActorID, change int) *room {
+	rs.metrics.members.Add(float64(change))
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	r := rs.byActor[actor]
+	if r == nil {
+		r = &room{members: map[*membership]struct{}{}}
+		rs.byActor[actor] = r
+	}
+	r.users += change
+	if r.users == 0 {
+		delete(rs.byActor, actor)
+	}
+	return r
+}
+
+func (rs *rooms) add(m *membership) {
+	r := rs.count(m.actor, 1)
+	r.membersMu.Lock()
+	defer r.membersMu.Unlock()
+	r.members[m] = struct{}{}
+}
+
+func (rs *rooms) remove(m *membership) {
+	r := rs.count(m.actor, -1)
+	r.membersMu.Lock()
+	defer r.membersMu.Unlock()
+	delete(r.members, m)
+}
+
+// deliver queues a broadcast at its room, if this node has one. It does not block.
+func (rs *rooms) deliver(b *messages.Broadcast) {
+	rs.mu.RLock()
+	r := rs.byActor[actors.ActorID{Kind: b.GetKind(), Key: b.GetKey()}]
+	rs.mu.RUnlock()
+	if r == nil {
+		return
+	}
+	r.queueMu.Lock()
+	defer r.queueMu.Unlock()
+	if len(r.queue) == roomQueueMax {
+		rs.metrics.dropped.Inc()
+		r.queue = r.queue[1:]
+	}
+	r.queue = append(r.queue, b)
+	if !r.running {
+		r.running = true
+		go r.run()
+	}
+}
+
+func (r *room) run() {
+	for {
+		deliveries, more := r.pass()
+		if !more {
+			return
+		}
+		if pause := time.Duration(deliveries) * deliveryPause; pause >= time.Millisecond {
+			time.Sleep(pause)
+		}
+	}
+}
+
+// pass delivers some queued broadcasts. It returns false if there were none.
+func (r *room) pass() (deliveries int, more bool) {
+	r.membersMu.Lock()
+	defer r.membersMu.Unlock()
+	list := r.take(1 + passDeliveries/(1+len(r.members)))
+	if len(list) == 0 {
+		return 0, false
+	}
+	texts := make([][]byte, len(list))
+	for i, b := range list {
+		texts[i] = encode(&apitypes.SocketMessage{
+			Type: apitypes.SocketBroadcast, Name: b.GetName(), Data: b.GetJson(), Client: b.GetClient(), Caller: b.GetCaller(),
+		})
+	}
+	for m := range r.members {
+		allowed := m.rights.Load().GetListen()
+		for i, b := range list {
+			if len(texts[i]) > 0 && slices.Contains(allowed, b.GetName()) { // without TLS, anyone can pose as a node
+				m.socket.out.broadcast(outgoing{m.id, texts[i]})
+			}
+		}
+	}
+	return len(list) * len(r.members), true
+}
+
+func (r *room) take(limit int) []*messages.Broadcast {
+	r.queueMu.Lock()
+	defer r.queueMu.Unlock()
+	list := r.queue[:min(limit, len(r.queue))]
+	r.queue = r.queue[len(list):]
+	if len(list) == 0 {
+		r.queue, r.running = nil, false
+	}
+	return list
+}

@@ -1,0 +1,290 @@
+package sockets
+
+import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"net"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/gobwas/ws"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+const (
+	// broadcastPause is the least time between two writes of broadcasts: about one frame of a display. A write costs much more
+	// than a message, so it lets a busy listener get many at once.
+	broadcastPause = 16 * time.Millisecond
+	// backlogMax limits the unsent broadcasts of a socket, and separately its unsent events. unreadMax limits its other messages.
+	backlogMax = 256 << 10
+	unreadMax  = 2 << 20
+	// queuedBytes is what a message takes in a queue, besides its text.
+	queuedBytes = 64
+	// pieceBytes is the part of a large message that a client must accept within the time limits.
+	pieceBytes = 32 << 10
+	// sendBufferBytes limits what the kernel buffers. Its default would keep minutes of old broadcasts for a slow listener.
+	sendBufferBytes = 128 << 10
+)
+
+var (
+	buffers       = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, allowance) }} //nolint:gochecknoglobals // a cache
+	heartbeatText = encode(&apitypes.SocketMessage{Type: apitypes.SocketHeartbeat})
+)
+
+func limitSendBuffer(conn net.Conn) {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetWriteBuffer(sendBufferBytes) // the socket works without it
+	}
+}
+
+// outgoing is a message for the request with an ID. Its text, a JSON object without that ID, may be shared.
+type outgoing struct {
+	id   uint64
+	text []byte
+}
+
+func (o outgoing) bytes() int { return len(o.text) + queuedBytes }
+
+// writer writes to a socket. Any goroutine may call do, send, offer and broadcast, which never block. The other methods
+// are for the functions given to do.
+type writer struct {
+	socket *socket
+
+	mu    sync.Mutex
+	tasks []func()
+	// unread is the size of the messages in tasks, and backlog that of broadcasts.
+	broadcasts      []outgoing
+	unread, backlog int
+	// running is set while a goroutine writes. The timer starts one when the pause after lastBroadcast ends.
+	running, timerSet bool
+	timer             *time.Timer
+	lastBroadcast     time.Time
+	stopped           bool
+
+	// The goroutine that writes owns these. ended is set after an error, or the last frame.
+	buffer *bufio.Writer
+	header [ws.MaxHeaderSize]byte
+	prefix [len(`{"id":18446744073709551615,`)]byte
+	ended  bool
+}
+
+// do runs a function that may write, after those before it.
+func (w *writer) do(task func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.add(task)
+}
+
+func (w *writer) add(task func()) {
+	if w.stopped {
+		return
+	}
+	w.tasks = append(w.tasks, task)
+	if !w.running {
+		w.running = true
+		go w.run()
+	}
+}
+
+// send queues a message, and closes the socket if there is no room for it.
+func (w *writer) send(id uint64, message any) {
+	if !w.offer(outgoing{id, encode(message)}, unreadMax) {
+		go w.socket.close(byUnread, httpio.Overloaded("too many messages wait for this client to read them"))
+	}
+}
+
+// offer queues a message, unless the queue would exceed a limit. A short queue always takes one more.
+func (w *writer) offer(o outgoing, limit int) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	reserved := 0
+	if w.unread >= allowance {
+		reserved = o.bytes()
+		if w.unread+reserved > limit || !w.socket.account.reserve(reserved) {
+			return false
+		}
+	}
+	w.unread += o.bytes()
+	w.add(func() {
+		w.message(o.id, o.text)
+		w.socket.account.release(reserved)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.unread -= o.bytes()
+	})
+	return true
+}
+
+// broadcast queues a broadcast. If there is no room, it replaces the oldest ones.
+func (w *writer) broadcast(o outgoing) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for w.backlog > backlogMax || !w.socket.account.reserve(o.bytes()) {
+		w.socket.cfg.Metrics.dropped.Inc()
+		if len(w.broadcasts) == 0 {
+			return
+		}
+		oldest := w.broadcasts[0].bytes()
+		w.broadcasts[0] = outgoing{}
+		w.broadcasts = w.broadcasts[1:]
+		w.backlog -= oldest
+		w.socket.account.release(oldest)
+	}
+	w.broadcasts = append(w.broadcasts, o)
+	w.backlog += o.bytes()
+	if !w.running && !w.timerSet && w.broadcastsDue() {
+		w.running = true
+		go w.run()
+	}
+}
+
+// broadcastsDue reports whether broadcasts are to be written now. If they are due later, it sets the timer.
+func (w *writer) broadcastsDue() bool {
+	if len(w.broadcasts) == 0 || w.timerSet {
+		return false
+	}
+	wait := broadcastPause - time.Since(w.lastBroadcast)
+	w.timerSet = wait > 0
+	if w.timerSet && w.timer == nil {
+		w.timer = time.AfterFunc(wait, w.endPause)
+	} else if w.timerSet {
+		w.timer.Reset(wait)
+	}
+	return !w.timerSet
+}
+
+func (w *writer) endPause() {
+	w.mu.Lock()
+	idle := !w.running
+	w.running, w.timerSet = true, false
+	w.mu.Unlock()
+	if idle {
+		w.run()
+	}
+}
+
+// take returns all that waits, or nothing if the goroutine is to end.
+func (w *writer) take() (tasks []func(), broadcasts []outgoing, backlog int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.tasks) == 0 && !w.broadcastsDue() {
+		w.running = false
+		return nil, nil, 0
+	}
+	tasks, broadcasts, backlog = w.tasks, w.broadcasts, w.backlog
+	w.tasks, w.broadcasts, w.backlog = nil, nil, 0
+	if len(broadcasts) > 0 {
+		w.lastBroadcast = time.Now()
+	}
+	return tasks, broadcasts, backlog
+}
+
+func (w *writer) run() {
+	for {
+		tasks, broadcasts, backlog := w.take()
+		if len(tasks)+len(broadcasts) == 0 {
+			return
+		}
+		w.buffer = buffers.Get().(*bufio.Writer)
+		w.buffer.Reset(w)
+		for _, o := range broadcasts { // first, because a task may end their membership
+			w.message(o.id, o.text)
+		}
+		for _, task := range tasks {
+			if !w.stopped { // only a task sets it
+				w.runTask(task)
+			}
+		}
+		_ = w.buffer.Flush() // Write handles errors
+		w.buffer.Reset(nil)
+		buffers.Put(w.buffer)
+		w.buffer = nil
+		if backlog > 0 {
+			w.socket.account.release(backlog)
+			w.socket.cfg.Metrics.deliveries.Add(float64(len(broadcasts)))
+		}
+	}
+}
+
+func (w *writer) runTask(task func()) {
+	defer w.socket.recovered()
+	task()
+}
+
+// Write implements io.Writer for the buffer. An error closes the socket, which discards all further output.
+func (w *writer) Write(p []byte) (int, error) {
+	sk := w.socket
+	for rest := p; len(rest) > 0 && !w.ended; {
+		sk.conn.SetWriteDeadline(time.Now().Add(sk.cfg.Limits.WriteTimeout))
+		n, err := sk.conn.Write(rest[:min(len(rest), pieceBytes)])
+		rest = rest[n:]
+		w.ended = err != nil
+		switch {
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			sk.close(byUnread, nil)
+		case err != nil: // the reader may yet find the frame with which the client has closed the socket
+			sk.conn.SetReadDeadline(time.Now().Add(closeTimeout))
+		case len(p)-len(rest) > 2*sendBufferBytes:
+			sk.silentBeats.Store(0) // pings wait behind a large message
+		}
+	}
+	return len(p), nil
+}
+
+func (w *writer) begin(op ws.OpCode, length int) {
+	_ = ws.WriteHeaderBuffer(w.buffer, ws.Header{Fin: true, OpCode: op, Length: int64(length)}, w.header[:]) // Write handles errors
+}
+
+// message writes a JSON object that is made of some parts, and adds the ID unless it is 0.
+func (w *writer) message(id uint64, first []byte, more ...[]byte) {
+	prefix := append(w.prefix[:0], '{')
+	if id != 0 {
+		prefix = append(strconv.AppendUint(append(prefix, `"id":`...), id, 10), ',')
+	}
+	length := len(prefix) + len(first) - 1
+	for _, part := range more {
+		length += len(part)
+	}
+	w.begin(ws.OpText, length)
+	w.put(prefix)
+	w.put(first[1:])
+	for _, part := range more {
+		w.put(part)
+	}
+}
+
+func (w *writer) put(p []byte) {
+	_, _ = w.buffer.Write(p) // Write handles errors
+}
+
+func (w *writer) control(op ws.OpCode, payload []byte) {
+	w.begin(op, len(payload))
+	w.put(payload)
+}
+
+func (w *writer) heartbeat() {
+	w.control(ws.OpPing, nil)
+	w.message(0, heartbeatText)
+}
+
+// last writes the frame that closes the socket.
+func (w *writer) last(payload []byte) {
+	w.control(ws.OpClose, payload)
+	_ = w.buffer.Flush() // Write handles errors
+	w.ended = true
+}
+
+// stop discards all later tasks.
+func (w *writer) stop() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stopped = true
+}
