@@ -249,6 +249,11 @@ func (s *Server) MayView(r *http.Request) bool { return s.guard.seesDetails(r) }
 // CallStats returns the calls of each method that clients have called at this node.
 func (s *Server) CallStats() []CallStats { return s.kinds.CallStats() }
 
+// Connections returns the number of open WebSockets at this node, and of the memberships that they hold.
+func (s *Server) Connections() (open, memberships int) {
+	return s.sockets.Count(), s.sockets.Memberships()
+}
+
 // FollowRingEvents calls emit for all ring events after a position, oldest first, until the
 // context ends. more means that the next event follows immediately.
 func (s *Server) FollowRingEvents(ctx context.Context, from string, emit func(e RingEventView, more bool)) error {

@@ -10,6 +10,9 @@ type NodeReport struct {
 	Calls []CallStats `json:"calls"`
 	// Tasks are the attempts of tasks that ended at this node. Their results are the outcomes, such as "succeeded".
 	Tasks []CallStats `json:"tasks,omitempty"`
+	// Sockets counts the open WebSockets, and Memberships the actors' members that are connected through them.
+	Sockets     int `json:"sockets,omitempty"`
+	Memberships int `json:"memberships,omitempty"`
 	// Fsync is the distribution of the fsync durations of the node's store.
 	Fsync       Histogram `json:"fsync"`
 	MemoryBytes uint64    `json:"memory_bytes"`

@@ -3,6 +3,7 @@ package sockets
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -24,6 +25,8 @@ type rooms struct {
 	metrics *Metrics
 	mu      sync.RWMutex
 	byActor map[actors.ActorID]*room
+	// members counts the members of all rooms.
+	members atomic.Int64
 }
 
 // room has the members of one actor. Its own goroutine serves them, so that senders, links and the engine never wait for that.
@@ -44,6 +47,7 @@ func newRooms(m *Metrics) *rooms { return &rooms{metrics: m, byActor: map[actors
 // count changes the number of a room's members, and returns the room.
 func (rs *rooms) count(actor actors.ActorID, change int) *room {
 	rs.metrics.members.Add(float64(change))
+	rs.members.Add(int64(change))
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	r := rs.byActor[actor]

@@ -198,6 +198,9 @@ func (s *Server) Count() int {
 	return len(s.open)
 }
 
+// Memberships returns the number of memberships that the sockets hold.
+func (s *Server) Memberships() int { return int(s.rooms.members.Load()) }
+
 // keeper returns the keeper, which ticks from then on.
 func (s *Server) keeper() *presence.Keeper {
 	s.ticking.Do(func() {
