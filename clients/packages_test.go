@@ -135,6 +135,7 @@ func (s *stage) controls() http.Handler {
 		}
 		fmt.Fprint(w, text)
 	})
+	mux.HandleFunc("/room-ticket/{user}/{seconds}", serveRoomTicket)
 	return mux
 }
 
@@ -145,7 +146,7 @@ func (s *stage) install(t *testing.T) {
 	check(t, os.CopyFS(s.dir, os.DirFS("testdata")))
 	archive := s.run(t, "npm", "pack", "--silent", filepath.Join(here, "typescript"))
 	s.run(t, "npm", "install", "--offline", "--no-audit", "--no-fund", "./"+strings.TrimSpace(archive))
-	for _, name := range []string{"@types", "playwright-core", "react", "react-dom", "react-18", "react-dom-18"} {
+	for _, name := range []string{"@types", "playwright-core", "react", "react-dom", "react-18", "react-dom-18", "ws"} {
 		check(t, os.Symlink(filepath.Join(here, "node_modules", name), filepath.Join(s.dir, "node_modules", name)))
 	}
 	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(here, "python"))

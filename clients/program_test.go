@@ -30,7 +30,7 @@ const asProgram = "CLIENTS_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior())
+		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior(), roomBehavior())
 		return
 	}
 	m.Run()

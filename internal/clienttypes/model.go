@@ -29,9 +29,13 @@ type kind struct {
 	// A workflow has an input and a result, and any other kind a state.
 	state, input, result              message
 	commands, queries, signals, tasks []method
+	// join is the request of a join; nil without presence.
+	join               message
+	broadcasts, events []method
 }
 
-// method is a command, a query, a signal or a task. A signal has no reply, and only a task may have a report.
+// method is a command, a query, a task, a signal, a broadcast or a public event. The last three have no reply, and only a task
+// may have a report.
 type method struct {
 	name                   string
 	request, reply, report message
@@ -50,7 +54,7 @@ func newModel(behaviors []*actors.Behavior) *model {
 		k := kindOf(b)
 		m.kinds = append(m.kinds, k)
 		own := method{request: k.input, reply: k.result, report: k.state}
-		for _, method := range slices.Concat([]method{own}, k.commands, k.queries, k.signals, k.tasks) {
+		for _, method := range slices.Concat([]method{own, {request: k.join}}, k.commands, k.queries, k.signals, k.tasks, k.broadcasts, k.events) {
 			for _, md := range method.messages() {
 				collect(md, found)
 			}
@@ -65,7 +69,10 @@ func newModel(behaviors []*actors.Behavior) *model {
 }
 
 func kindOf(b *actors.Behavior) kind {
-	k := kind{name: b.Kind()}
+	k := kind{name: b.Kind(), broadcasts: methodsOf(b.Broadcasts()), events: methodsOf(b.PublicEvents())}
+	if join := b.JoinMethod(); join != nil {
+		k.join = join.Request.Descriptor()
+	}
 	workflow := b.Hints().Workflow
 	if workflow == nil {
 		k.state = b.State().Descriptor()
@@ -95,6 +102,14 @@ func kindOf(b *actors.Behavior) kind {
 		k.tasks = append(k.tasks, task)
 	}
 	return k
+}
+
+// methodsOf describes broadcasts or events, in the order of their names.
+func methodsOf(types map[string]protoreflect.MessageType) (methods []method) {
+	for _, name := range slices.Sorted(maps.Keys(types)) {
+		methods = append(methods, method{name: name, request: types[name].Descriptor()})
+	}
+	return methods
 }
 
 // collect adds the declarations that a message needs.

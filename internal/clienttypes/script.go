@@ -123,17 +123,23 @@ func (s *script) kindTable(text func(message) string) string {
 		} else {
 			parts = append(parts, "input: "+text(k.input), "result: "+text(k.result))
 		}
+		if k.join != nil {
+			parts = append(parts, "join: "+text(k.join))
+		}
 		for _, group := range []struct {
 			name    string
 			methods []method
-		}{{"commands", k.commands}, {"queries", k.queries}, {"signals", k.signals}, {"tasks", k.tasks}} {
+		}{
+			{"commands", k.commands}, {"queries", k.queries}, {"signals", k.signals}, {"tasks", k.tasks},
+			{"broadcasts", k.broadcasts}, {"events", k.events},
+		} {
 			var methods []string
 			for _, m := range group.methods {
 				var texts []string
 				for _, md := range m.messages() {
 					texts = append(texts, text(md))
 				}
-				methods = append(methods, fmt.Sprintf("%s: [%s]", m.name, strings.Join(texts, ", ")))
+				methods = append(methods, fmt.Sprintf("%s: [%s]", property(m.name), strings.Join(texts, ", ")))
 			}
 			if len(methods) > 0 {
 				parts = append(parts, group.name+": "+block(methods))
