@@ -170,7 +170,7 @@ checktypescript: $(CLIENTS_MODULES) ## check the TypeScript package: types, lint
 	  { diff -r "$$new" typescript/dist || { echo "the build is out of date: make typescript"; exit 1; }; }
 	@cd clients && size=$$(echo 'export * from "@ringmaster/client"; export * from "@ringmaster/client/react"' | \
 	  npx esbuild --bundle --minify --format=esm --external:react | gzip -9 | wc -c) && \
-	  echo "the client and its hook have $$size bytes, minified and compressed; the limit is 8,000" && [ $$size -gt 1000 -a $$size -lt 8000 ]
+	  echo "the client and its hooks have $$size bytes, minified and compressed; the limit is 10,000" && [ $$size -gt 1000 -a $$size -lt 10000 ]
 
 clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## run the conformance suite, and call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)
@@ -180,9 +180,11 @@ clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## run the conformance suite, and ca
 web: $(CLIENTS_MODULES) ## use a project of 'ringmaster new --web' in Chromium; SCREENSHOTS=dir saves pictures
 	$(GO) test ./clients -count=1 -v -run '^TestWebProject$$' -args -clients -clients.screenshots='$(abspath $(SCREENSHOTS))'
 
-chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium with three nodes; SCREENSHOTS=dir saves pictures
+chat: $(CHAT_MODULES) ## check the pages of examples/chat and examples/cursors, and use them in Chromium; SCREENSHOTS=dir saves pictures
 	cd examples/chat && npm run --silent check
 	$(GO) test ./examples/chat -count=1 -v -run '^TestBrowser$$' -args -chat.browser -chat.screenshots='$(abspath $(SCREENSHOTS))'
+	$(GO) test ./examples/cursors -count=1 -v -run '^TestBrowser$$' -args -cursors.nginx=$(or $(NGINX),/usr/sbin/nginx) \
+	  -cursors.screenshots='$(abspath $(SCREENSHOTS))'
 
 race: ## run the tests of RACE with the race detector, in short mode
 	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 2h $(RACE)
@@ -304,8 +306,9 @@ bench: ## run the benchmarks
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
 	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -count $(RUNS) -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
-writebench: build ## compare with etcd, Restate and Proto.Actor, with the flags ARGS; ARGS=-help lists them
+writebench: build ## compare with etcd, Restate, Proto.Actor and Centrifuge, with the flags ARGS; ARGS=-help lists them
 	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-handlers .
+	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/centrifuge ./centrifuge
 	cd internal/dev/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
 	@exec $(TMP)/writebench $(ARGS)
 

@@ -1,5 +1,8 @@
+import { randomKey } from "./attempt.js";
 import { decode, encode } from "./convert.js";
 import { validated } from "./error.js";
+import { Events } from "./events.js";
+import { Presence } from "./presence.js";
 import { Query } from "./query.js";
 /** One actor. Creating one sends nothing. */
 export class Actor {
@@ -24,12 +27,22 @@ export class Actor {
         const [requestType, replyType] = this.schema.queries?.[name] ?? [];
         return this.describe(name, requestType, request, (json) => decode(this.session.api, replyType, json));
     }
+    /** Describes this client's presence in the actor, with the request of its join. */
+    presence(...[request]) {
+        const { join, broadcasts } = this.schema;
+        return validated(() => new Presence(this.session, this.fields(), encode(this.session.api, join, request), broadcasts));
+    }
+    /** Describes public events, by the full names of their types. `from` is "now" by default, or "start", or an event's position. */
+    events(types, { from } = {}) {
+        return validated(() => new Events(this.session, this.fields({ types }), this.schema.events, from));
+    }
+    /** Returns the kind, the key and further fields in JSON, without the braces. */
+    fields(more) {
+        encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
+        return JSON.stringify({ kind: this.kind, key: this.key, ...more }).slice(1, -1);
+    }
     describe(method, type, request, decodeReply) {
-        const id = validated(() => {
-            encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
-            const names = JSON.stringify({ kind: this.kind, key: this.key, method }).slice(1, -1);
-            return `${names},"request":${encode(this.session.api, type, request)}`;
-        });
+        const id = validated(() => `${this.fields({ method })},"request":${encode(this.session.api, type, request)}`);
         return new Query(this.session.live, id, decodeReply);
     }
     async send(method, isCommand, type, request, options = {}) {
@@ -45,7 +58,7 @@ export class Actor {
         const path = this.path();
         // Asking fences the key, so the caller could not use its own key again.
         const outcomePath = isCommand && idempotencyKey !== options.idempotencyKey ? `/v1/outcome/${path}?method=${method}` : undefined;
-        const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, isCall: true };
+        const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, target: { kind: this.kind, key: this.key, method } };
         return this.session.transport.request(`/v1/actors/${path}/${method}`, call);
     }
     /** Returns the kind and the key, for a URL. */
@@ -57,8 +70,4 @@ export class Actor {
             return `${this.kind}/${encodeURIComponent(this.key)}`;
         });
     }
-}
-/** Pages without HTTPS lack crypto.randomUUID. */
-function randomKey() {
-    return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
 }

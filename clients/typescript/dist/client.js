@@ -2,6 +2,7 @@ import { Actor } from "./actor.js";
 import { decode } from "./convert.js";
 import { RingmasterError } from "./error.js";
 import { LiveQueries } from "./live.js";
+import { Memberships } from "./membership.js";
 import { Run } from "./run.js";
 import { Transport } from "./transport.js";
 /** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
@@ -9,7 +10,7 @@ export class Client {
     #session;
     constructor(api, options) {
         const transport = new Transport(options);
-        this.#session = { api, transport, live: new LiveQueries(transport) };
+        this.#session = { api, transport, live: new LiveQueries(transport), memberships: new Memberships(transport.socket) };
     }
     /** Returns an actor. Every key exists, with an empty state. */
     actor(kind, key) {

@@ -1,4 +1,5 @@
-import type { LiveQueries, LiveState } from "./live.js";
+import type { LiveState } from "./entry.js";
+import type { LiveQueries } from "./live.js";
 /** A query of one actor with its request. Creating one sends nothing. */
 export declare class Query<T> {
     /** The live queries of its client. */

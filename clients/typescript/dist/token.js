@@ -31,6 +31,10 @@ export class Token {
     get renews() {
         return typeof this.#source === "function";
     }
+    /** Reports whether `get` would return an earlier result again. */
+    isCurrent(text) {
+        return !this.renews || (text === this.#text && Date.now() < this.renewAt);
+    }
     /** Forgets a token that a node has refused. */
     discard(text) {
         if (text === this.#text)

@@ -1,4 +1,6 @@
+import { Failure } from "./attempt.js";
 import { type Problem } from "./error.js";
+import { Socket, type SocketClass } from "./socket.js";
 import { Token, type TokenSource } from "./token.js";
 /** The options of `connect`. */
 export interface Options {
@@ -8,6 +10,8 @@ export interface Options {
     token?: TokenSource | undefined;
     /** The default of `RequestOptions.timeout`. */
     timeout?: number | undefined;
+    /** Replaces the runtime's class, which Node.js 20 lacks. With `false`, the client uses only HTTP, and has no presence or events. */
+    WebSocket?: SocketClass | false | undefined;
 }
 /** The options of every request. */
 export interface RequestOptions {
@@ -23,37 +27,33 @@ interface Request extends RequestOptions {
     idempotencyKey?: string | undefined;
     maxLag?: number | undefined;
     /** Set for the call of an actor. */
-    isCall?: boolean;
+    target?: {
+        kind: string;
+        key: string;
+        method: string;
+    };
     /** Where to ask for a command's outcome. */
     outcomePath?: string | undefined;
 }
-/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
-export declare class Failure {
-    readonly problem: Problem;
-    readonly inDoubt: boolean;
-    constructor(problem: Problem, inDoubt?: boolean);
-}
-/** Returns the delay after some failures in a row, with jitter. */
-export declare function backoff(failures: number, problem: Problem, most?: number): number;
-/** Waits for some time, or until a signal aborts. */
-export declare function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>;
 /** Sends requests to one node, and moves on to the next when it fails. */
 export declare class Transport {
     #private;
     readonly nodes: string[];
     readonly token: Token;
+    readonly socket: Socket;
     /** The node in use. */
     node: string;
-    constructor({ nodes, token, timeout }: Options);
+    constructor({ nodes, token, timeout, WebSocket }: Options);
     /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
     leave(node: string, problem: Problem): void;
+    after(node: string): string;
     /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
     request<T>(path: string, request: Request): Promise<T>;
     /** Sends one request, and returns a successful response. It throws if the connection fails. */
     open(node: string, path: string, body: string | undefined, headers: Record<string, string>, signal: AbortSignal, inTime?: () => boolean): Promise<Response | Failure>;
+    /** Handles a node's error for a request with a token. */
+    refusal(problem: Problem, token: string | undefined, mayBeCopy?: boolean): Failure;
 }
 /** Describes the response of something other than a node. A proxy's error may pass. */
 export declare function badResponse(node: string, { status, headers }: Response): Failure;
-/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
-export declare function unreachable(node: string, thrown: unknown): Failure;
 export {};

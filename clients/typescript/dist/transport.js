@@ -1,14 +1,7 @@
+import { backoff, Failure, parse, sendsOnce, sleep, unreachable } from "./attempt.js";
 import { isTemporary, RingmasterError, textOf } from "./error.js";
+import { Socket } from "./socket.js";
 import { Token } from "./token.js";
-/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
-export class Failure {
-    problem;
-    inDoubt;
-    constructor(problem, inDoubt = false) {
-        this.problem = problem;
-        this.inDoubt = inDoubt;
-    }
-}
 /** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
 const timeoutMax = 30 * 60_000;
 /** The time that a node gets for a first attempt, and what the network may add to it. */
@@ -16,40 +9,19 @@ const firstPatience = 5000;
 const networkMargin = 2000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
-/**
- * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
- * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
- */
-const runtimes = globalThis.process?.versions;
-const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
 /** After these refusals, a node still tells the outcome. */
 const refusalsOfRequest = ["invalid", "too_large", "failed"];
-/** Returns the delay after some failures in a row, with jitter. */
-export function backoff(failures, problem, most = 2000) {
-    return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
-}
-/** Waits for some time, or until a signal aborts. */
-export function sleep(milliseconds, signal) {
-    return new Promise((resolve) => {
-        const end = () => {
-            clearTimeout(timer);
-            signal?.removeEventListener("abort", end);
-            resolve();
-        };
-        const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
-        signal?.addEventListener("abort", end);
-    });
-}
 /** Sends requests to one node, and moves on to the next when it fails. */
 export class Transport {
     nodes;
     token;
+    socket;
     /** The node in use. */
     node;
     #timeout;
     /** The nodes whose replies have had a node's headers. A gateway or a user's mock may omit them. */
     #withReceipts = new Set();
-    constructor({ nodes, token, timeout = 30_000 }) {
+    constructor({ nodes, token, timeout = 30_000, WebSocket }) {
         if (!Array.isArray(nodes) || !nodes.length)
             throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
         this.nodes = nodes.map((node) => node
@@ -58,13 +30,17 @@ export class Transport {
             .replace(/\/+$/, ""));
         this.node = this.nodes[Math.floor(Math.random() * nodes.length)];
         this.token = new Token(token);
+        this.socket = new Socket(this, WebSocket);
         this.#timeout = timeout;
     }
     /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
     leave(node, problem) {
         if (node !== this.node || ["overloaded", "no_token"].includes(problem.code))
             return;
-        this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length];
+        this.node = this.after(node);
+    }
+    after(node) {
+        return this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length];
     }
     /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
     async request(path, request) {
@@ -93,7 +69,7 @@ export class Transport {
         }
         if (signal?.aborted)
             problem = { code: "canceled", message: textOf(signal.reason) };
-        if (!sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
+        if (inDoubt && !sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
             const question = { body: "", idempotencyKey, signal };
             const outcome = await this.#attempt(this.node, outcomePath, question, firstPatience, left);
             inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
@@ -101,8 +77,9 @@ export class Transport {
         throw new RingmasterError(problem, idempotencyKey, inDoubt);
     }
     async #attempt(node, path, request, patience, left) {
-        const { body, idempotencyKey, maxLag, signal } = request;
-        const headers = { "Request-Timeout": `${Math.ceil(Math.min(patience, left() * 0.9))}ms` };
+        const { body, idempotencyKey, maxLag, signal, target } = request;
+        const timeout = Math.ceil(Math.min(patience, left() * 0.9));
+        const headers = { "Request-Timeout": `${timeout}ms` };
         if (idempotencyKey)
             headers["Idempotency-Key"] = idempotencyKey;
         if (maxLag)
@@ -112,12 +89,19 @@ export class Transport {
         const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
         signal?.addEventListener("abort", abort);
         try {
+            if (target) {
+                // A header loses the spaces at the end of a key, and all attempts need the same one.
+                const call = { ...target, idempotency_key: idempotencyKey?.trim(), timeout_ms: timeout, max_lag_ms: maxLag && Math.ceil(maxLag) };
+                const result = await this.socket.call(node, `${JSON.stringify(call).slice(1, -1)},"request":${body}`, attempt.signal);
+                if (result)
+                    return result instanceof Failure ? result : result.reply;
+            }
             // The device may sleep while it waits for a token.
             const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
             if (response instanceof Failure)
                 return response;
             const json = parse(await response.text());
-            return json === undefined || (request.isCall && !this.#isReply(node, response)) ? badResponse(node, response) : json;
+            return json === undefined || (target && !this.#isReply(node, response)) ? badResponse(node, response) : json;
         }
         catch (thrown) {
             return unreachable(node, thrown);
@@ -156,23 +140,19 @@ export class Transport {
         const problem = parse(await response.text());
         if (!problem?.explain)
             return badResponse(node, response);
+        return this.refusal(problem, token, !sendsOnce);
+    }
+    /** Handles a node's error for a request with a token. */
+    refusal(problem, token, mayBeCopy = false) {
         if (problem.code === "unauthenticated")
             this.token.discard(token);
-        return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+        return new Failure(problem, mayBeCopy || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
     }
 }
 /** Returns the time that is left. Only the wall clock counts a device's sleep, and only the other never jumps back. */
 function countdown(timeout) {
     const [wall, steady] = [Date.now(), performance.now()];
     return () => timeout - Math.max(Date.now() - wall, performance.now() - steady);
-}
-function parse(text) {
-    try {
-        return JSON.parse(text);
-    }
-    catch {
-        return undefined;
-    }
 }
 /** Describes the response of something other than a node. A proxy's error may pass. */
 export function badResponse(node, { status, headers }) {
@@ -187,10 +167,4 @@ function retryAfter(headers) {
         return Number(text) * 1000;
     const now = Date.parse(headers.get("Date") ?? "") || Date.now();
     return Date.parse(text) - now || 0;
-}
-/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
-export function unreachable(node, thrown) {
-    const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
-    const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
-    return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
 }

@@ -1,9 +1,13 @@
+import { randomKey } from "./attempt.js";
 import { decode, encode } from "./convert.js";
 import { validated } from "./error.js";
+import { Events, type PublicEvent } from "./events.js";
 import type { LiveQueries } from "./live.js";
+import type { Memberships } from "./membership.js";
+import { Presence } from "./presence.js";
 import { Query } from "./query.js";
 import type { RequestOptions, Transport } from "./transport.js";
-import type { Api, Arguments, KindSchema, Part, ReplyOf, RequestOf } from "./types.js";
+import type { Api, Arguments, Input, KindSchema, Part, ReplyOf, RequestOf } from "./types.js";
 
 /** The options of a command or a query. */
 export interface CallOptions extends RequestOptions {
@@ -18,6 +22,7 @@ export interface Session {
   api: Api;
   transport: Transport;
   live: LiveQueries;
+  memberships: Memberships;
 }
 
 type Queries<Kind> = Part<Kind, "queries">;
@@ -56,12 +61,28 @@ export class Actor<Kind = unknown> {
     return this.describe(name, requestType, request, (json) => decode(this.session.api, replyType, json));
   }
 
+  /** Describes this client's presence in the actor, with the request of its join. */
+  presence(...[request]: Arguments<Input<Part<Kind, "join", never>>>): Presence<Kind> {
+    const { join, broadcasts } = this.schema;
+    return validated(() => new Presence(this.session, this.fields(), encode(this.session.api, join, request), broadcasts));
+  }
+
+  /** Describes public events, by the full names of their types. `from` is "now" by default, or "start", or an event's position. */
+  events<Type extends keyof Part<Kind, "events"> & string>(
+    types: readonly Type[],
+    { from }: { from?: string | undefined } = {},
+  ): Events<PublicEvent<Kind, Type>> {
+    return validated(() => new Events(this.session, this.fields({ types }), this.schema.events, from));
+  }
+
+  /** Returns the kind, the key and further fields in JSON, without the braces. */
+  private fields(more?: object): string {
+    encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
+    return JSON.stringify({ kind: this.kind, key: this.key, ...more }).slice(1, -1);
+  }
+
   protected describe<T>(method: string, type: string | undefined, request: unknown, decodeReply: (json: unknown) => T): Query<T> {
-    const id = validated(() => {
-      encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
-      const names = JSON.stringify({ kind: this.kind, key: this.key, method }).slice(1, -1);
-      return `${names},"request":${encode(this.session.api, type, request)}`;
-    });
+    const id = validated(() => `${this.fields({ method })},"request":${encode(this.session.api, type, request)}`);
     return new Query(this.session.live, id, decodeReply);
   }
 
@@ -78,7 +99,7 @@ export class Actor<Kind = unknown> {
     const path = this.path();
     // Asking fences the key, so the caller could not use its own key again.
     const outcomePath = isCommand && idempotencyKey !== options.idempotencyKey ? `/v1/outcome/${path}?method=${method}` : undefined;
-    const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, isCall: true };
+    const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, target: { kind: this.kind, key: this.key, method } };
     return this.session.transport.request(`/v1/actors/${path}/${method}`, call);
   }
 
@@ -90,9 +111,4 @@ export class Actor<Kind = unknown> {
       return `${this.kind}/${encodeURIComponent(this.key)}`;
     });
   }
-}
-
-/** Pages without HTTPS lack crypto.randomUUID. */
-function randomKey(): string {
-  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
 }

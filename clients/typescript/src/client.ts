@@ -2,6 +2,7 @@ import { Actor, type Session } from "./actor.js";
 import { decode } from "./convert.js";
 import { type Problem, RingmasterError } from "./error.js";
 import { LiveQueries } from "./live.js";
+import { Memberships } from "./membership.js";
 import type { Query } from "./query.js";
 import { Run } from "./run.js";
 import { type Options, type RequestOptions, Transport } from "./transport.js";
@@ -34,7 +35,7 @@ export class Client<Kinds> {
 
   constructor(api: Api<Kinds>, options: Options) {
     const transport = new Transport(options);
-    this.#session = { api, transport, live: new LiveQueries(transport) };
+    this.#session = { api, transport, live: new LiveQueries(transport), memberships: new Memberships(transport.socket) };
   }
 
   /** Returns an actor. Every key exists, with an empty state. */

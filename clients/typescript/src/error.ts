@@ -17,10 +17,10 @@ export interface Problem {
   retry_after_ms?: number;
 }
 
-/** The error of every call, list, run and live query. */
+/** The error of every call, list, run and subscription. */
 export class RingmasterError extends Error {
   override name = "RingmasterError";
-  /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `bad_response` or `canceled`. */
+  /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `no_socket`, `bad_response` or `canceled`. */
   readonly code: string;
   /** Whether the call ran. */
   readonly outcome: Outcome;

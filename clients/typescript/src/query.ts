@@ -1,5 +1,6 @@
+import type { LiveState } from "./entry.js";
 import { isTemporary, RingmasterError, textOf } from "./error.js";
-import type { LiveQueries, LiveState } from "./live.js";
+import type { LiveQueries } from "./live.js";
 
 /** A query of one actor with its request. Creating one sends nothing. */
 export class Query<T> {

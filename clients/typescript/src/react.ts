@@ -1,5 +1,8 @@
-import { useMemo, useSyncExternalStore } from "react";
-import { connecting, type LiveState } from "./live.js";
+import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
+import { connecting, type LiveState } from "./entry.js";
+import type { EventOptions, Events } from "./events.js";
+import { absent, type PresenceState } from "./membership.js";
+import type { BroadcastListener, Broadcasts, Presence } from "./presence.js";
 import type { Query } from "./query.js";
 
 /**
@@ -16,4 +19,51 @@ export function useLive<T>(query: Query<T> | null | undefined): LiveState<T> {
     [query?.live, query?.id],
   );
   return useSyncExternalStore(store.subscribe, store.get, () => connecting);
+}
+
+/** Keeps the client in an actor while the component is mounted. As in `useLive`, the argument may be new in each render, or `null`. */
+export function usePresence<Kind>(presence: Presence<Kind> | null | undefined): PresenceState {
+  // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+  const store = useMemo(
+    () => ({
+      subscribe: (onChange: () => void) => presence?.join(onChange) ?? (() => {}),
+      get: () => presence?.state ?? absent,
+    }),
+    [presence?.session, presence?.actor, presence?.request],
+  );
+  return useSyncExternalStore(store.subscribe, store.get, () => absent);
+}
+
+/** Calls a listener with the broadcasts of a name. Some component must also call `usePresence`. */
+export function useBroadcast<Kind, Name extends keyof Broadcasts<Kind> & string>(
+  presence: Presence<Kind> | null | undefined,
+  name: Name,
+  listener: BroadcastListener<Kind, Name>,
+): void {
+  const newest = useNewest(listener);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+  useEffect(() => presence?.listen(name, (data, sender) => newest.current(data, sender)), [presence?.session, presence?.actor, name]);
+}
+
+/** Calls a listener with each event while the component is mounted. Only another actor or other types restart the subscription. */
+export function useEvents<Event>(events: Events<Event> | null | undefined, listener: (event: Event) => void, options?: EventOptions): void {
+  const newest = useNewest({ ...options, listener });
+  // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+  useEffect(
+    () =>
+      events?.subscribe((event) => newest.current.listener(event), {
+        onGap: () => newest.current.onGap?.(),
+        onError: (error) => (newest.current.onError ?? console.error)(error),
+      }),
+    [events?.session, events?.id],
+  );
+}
+
+/** Gives a subscription the value of the newest render. */
+function useNewest<T>(value: T): { current: T } {
+  const newest = useRef(value);
+  useEffect(() => {
+    newest.current = value;
+  });
+  return newest;
 }

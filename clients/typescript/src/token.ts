@@ -38,8 +38,13 @@ export class Token {
     return typeof this.#source === "function";
   }
 
+  /** Reports whether `get` would return an earlier result again. */
+  isCurrent(text: string | undefined): boolean {
+    return !this.renews || (text === this.#text && Date.now() < this.renewAt);
+  }
+
   /** Forgets a token that a node has refused. */
-  discard(text: string): void {
+  discard(text: string | undefined): void {
     if (text === this.#text) this.#text = undefined;
   }
 

@@ -1,4 +1,6 @@
+import { backoff, Failure, parse, sendsOnce, sleep, unreachable } from "./attempt.js";
 import { isTemporary, type Problem, RingmasterError, textOf } from "./error.js";
+import { Socket, type SocketClass } from "./socket.js";
 import { Token, type TokenSource } from "./token.js";
 
 /** The options of `connect`. */
@@ -9,6 +11,8 @@ export interface Options {
   token?: TokenSource | undefined;
   /** The default of `RequestOptions.timeout`. */
   timeout?: number | undefined;
+  /** Replaces the runtime's class, which Node.js 20 lacks. With `false`, the client uses only HTTP, and has no presence or events. */
+  WebSocket?: SocketClass | false | undefined;
 }
 
 /** The options of every request. */
@@ -26,17 +30,9 @@ interface Request extends RequestOptions {
   idempotencyKey?: string | undefined;
   maxLag?: number | undefined;
   /** Set for the call of an actor. */
-  isCall?: boolean;
+  target?: { kind: string; key: string; method: string };
   /** Where to ask for a command's outcome. */
   outcomePath?: string | undefined;
-}
-
-/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
-export class Failure {
-  constructor(
-    readonly problem: Problem,
-    readonly inDoubt = false,
-  ) {}
 }
 
 /** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
@@ -46,44 +42,21 @@ const firstPatience = 5000;
 const networkMargin = 2000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
-/**
- * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
- * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
- */
-const runtimes = globalThis.process?.versions;
-const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
 /** After these refusals, a node still tells the outcome. */
 const refusalsOfRequest = ["invalid", "too_large", "failed"];
-
-/** Returns the delay after some failures in a row, with jitter. */
-export function backoff(failures: number, problem: Problem, most = 2000): number {
-  return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
-}
-
-/** Waits for some time, or until a signal aborts. */
-export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
-    signal?.addEventListener("abort", end);
-  });
-}
 
 /** Sends requests to one node, and moves on to the next when it fails. */
 export class Transport {
   readonly nodes: string[];
   readonly token: Token;
+  readonly socket: Socket;
   /** The node in use. */
   node: string;
   readonly #timeout: number;
   /** The nodes whose replies have had a node's headers. A gateway or a user's mock may omit them. */
   readonly #withReceipts = new Set<string>();
 
-  constructor({ nodes, token, timeout = 30_000 }: Options) {
+  constructor({ nodes, token, timeout = 30_000, WebSocket }: Options) {
     if (!Array.isArray(nodes) || !nodes.length) throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
     this.nodes = nodes.map((node: string) =>
       node
@@ -93,13 +66,18 @@ export class Transport {
     );
     this.node = this.nodes[Math.floor(Math.random() * nodes.length)] as string;
     this.token = new Token(token);
+    this.socket = new Socket(this, WebSocket);
     this.#timeout = timeout;
   }
 
   /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
   leave(node: string, problem: Problem): void {
     if (node !== this.node || ["overloaded", "no_token"].includes(problem.code)) return;
-    this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length] as string;
+    this.node = this.after(node);
+  }
+
+  after(node: string): string {
+    return this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length] as string;
   }
 
   /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
@@ -125,7 +103,7 @@ export class Transport {
       await sleep(delay, signal);
     }
     if (signal?.aborted) problem = { code: "canceled", message: textOf(signal.reason) };
-    if (!sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
+    if (inDoubt && !sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
       const question = { body: "", idempotencyKey, signal };
       const outcome = await this.#attempt<{ state?: string } | null>(this.node, outcomePath, question, firstPatience, left);
       inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
@@ -134,8 +112,9 @@ export class Transport {
   }
 
   async #attempt<T>(node: string, path: string, request: Request, patience: number, left: () => number): Promise<T | Failure> {
-    const { body, idempotencyKey, maxLag, signal } = request;
-    const headers: Record<string, string> = { "Request-Timeout": `${Math.ceil(Math.min(patience, left() * 0.9))}ms` };
+    const { body, idempotencyKey, maxLag, signal, target } = request;
+    const timeout = Math.ceil(Math.min(patience, left() * 0.9));
+    const headers: Record<string, string> = { "Request-Timeout": `${timeout}ms` };
     if (idempotencyKey) headers["Idempotency-Key"] = idempotencyKey;
     if (maxLag) headers.Read = `stale; max-lag=${Math.ceil(maxLag)}ms`;
     const attempt = new AbortController();
@@ -143,11 +122,17 @@ export class Transport {
     const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
     signal?.addEventListener("abort", abort);
     try {
+      if (target) {
+        // A header loses the spaces at the end of a key, and all attempts need the same one.
+        const call = { ...target, idempotency_key: idempotencyKey?.trim(), timeout_ms: timeout, max_lag_ms: maxLag && Math.ceil(maxLag) };
+        const result = await this.socket.call(node, `${JSON.stringify(call).slice(1, -1)},"request":${body}`, attempt.signal);
+        if (result) return result instanceof Failure ? result : (result.reply as T);
+      }
       // The device may sleep while it waits for a token.
       const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
       if (response instanceof Failure) return response;
       const json = parse<T>(await response.text());
-      return json === undefined || (request.isCall && !this.#isReply(node, response)) ? badResponse(node, response) : json;
+      return json === undefined || (target && !this.#isReply(node, response)) ? badResponse(node, response) : json;
     } catch (thrown) {
       return unreachable(node, thrown);
     } finally {
@@ -186,8 +171,13 @@ export class Transport {
     if (response.ok) return response;
     const problem = parse<Problem & { explain?: string }>(await response.text());
     if (!problem?.explain) return badResponse(node, response);
+    return this.refusal(problem, token, !sendsOnce);
+  }
+
+  /** Handles a node's error for a request with a token. */
+  refusal(problem: Problem, token: string | undefined, mayBeCopy = false): Failure {
     if (problem.code === "unauthenticated") this.token.discard(token);
-    return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+    return new Failure(problem, mayBeCopy || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
   }
 }
 
@@ -195,14 +185,6 @@ export class Transport {
 function countdown(timeout: number): () => number {
   const [wall, steady] = [Date.now(), performance.now()];
   return () => timeout - Math.max(Date.now() - wall, performance.now() - steady);
-}
-
-function parse<T>(text: string): T | undefined {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Describes the response of something other than a node. A proxy's error may pass. */
@@ -218,11 +200,4 @@ function retryAfter(headers: Headers): number {
   if (/^\d+$/.test(text)) return Number(text) * 1000;
   const now = Date.parse(headers.get("Date") ?? "") || Date.now();
   return Date.parse(text) - now || 0;
-}
-
-/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
-export function unreachable(node: string, thrown: unknown): Failure {
-  const unsent = sendsOnce && (thrown as { cause?: { code?: string } } | undefined)?.cause?.code === "ECONNREFUSED";
-  const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
-  return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
 }

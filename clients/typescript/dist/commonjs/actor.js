@@ -1,8 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Actor = void 0;
+const attempt_js_1 = require("./attempt.js");
 const convert_js_1 = require("./convert.js");
 const error_js_1 = require("./error.js");
+const events_js_1 = require("./events.js");
+const presence_js_1 = require("./presence.js");
 const query_js_1 = require("./query.js");
 /** One actor. Creating one sends nothing. */
 class Actor {
@@ -27,17 +30,27 @@ class Actor {
         const [requestType, replyType] = this.schema.queries?.[name] ?? [];
         return this.describe(name, requestType, request, (json) => (0, convert_js_1.decode)(this.session.api, replyType, json));
     }
+    /** Describes this client's presence in the actor, with the request of its join. */
+    presence(...[request]) {
+        const { join, broadcasts } = this.schema;
+        return (0, error_js_1.validated)(() => new presence_js_1.Presence(this.session, this.fields(), (0, convert_js_1.encode)(this.session.api, join, request), broadcasts));
+    }
+    /** Describes public events, by the full names of their types. `from` is "now" by default, or "start", or an event's position. */
+    events(types, { from } = {}) {
+        return (0, error_js_1.validated)(() => new events_js_1.Events(this.session, this.fields({ types }), this.schema.events, from));
+    }
+    /** Returns the kind, the key and further fields in JSON, without the braces. */
+    fields(more) {
+        encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
+        return JSON.stringify({ kind: this.kind, key: this.key, ...more }).slice(1, -1);
+    }
     describe(method, type, request, decodeReply) {
-        const id = (0, error_js_1.validated)(() => {
-            encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
-            const names = JSON.stringify({ kind: this.kind, key: this.key, method }).slice(1, -1);
-            return `${names},"request":${(0, convert_js_1.encode)(this.session.api, type, request)}`;
-        });
+        const id = (0, error_js_1.validated)(() => `${this.fields({ method })},"request":${(0, convert_js_1.encode)(this.session.api, type, request)}`);
         return new query_js_1.Query(this.session.live, id, decodeReply);
     }
     async send(method, isCommand, type, request, options = {}) {
         const { timeout, signal, maxLag } = options;
-        const idempotencyKey = isCommand ? (options.idempotencyKey ?? randomKey()) : undefined;
+        const idempotencyKey = isCommand ? (options.idempotencyKey ?? (0, attempt_js_1.randomKey)()) : undefined;
         const body = (0, error_js_1.validated)(() => {
             // All objects without a text of their own, such as promises, would be one key.
             if (isCommand && !/^(?!\[object )[!-~][ -~]*$/.test(idempotencyKey)) {
@@ -48,7 +61,7 @@ class Actor {
         const path = this.path();
         // Asking fences the key, so the caller could not use its own key again.
         const outcomePath = isCommand && idempotencyKey !== options.idempotencyKey ? `/v1/outcome/${path}?method=${method}` : undefined;
-        const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, isCall: true };
+        const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, target: { kind: this.kind, key: this.key, method } };
         return this.session.transport.request(`/v1/actors/${path}/${method}`, call);
     }
     /** Returns the kind and the key, for a URL. */
@@ -62,7 +75,3 @@ class Actor {
     }
 }
 exports.Actor = Actor;
-/** Pages without HTTPS lack crypto.randomUUID. */
-function randomKey() {
-    return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
-}

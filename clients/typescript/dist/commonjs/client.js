@@ -6,6 +6,7 @@ const actor_js_1 = require("./actor.js");
 const convert_js_1 = require("./convert.js");
 const error_js_1 = require("./error.js");
 const live_js_1 = require("./live.js");
+const membership_js_1 = require("./membership.js");
 const run_js_1 = require("./run.js");
 const transport_js_1 = require("./transport.js");
 /** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
@@ -13,7 +14,7 @@ class Client {
     #session;
     constructor(api, options) {
         const transport = new transport_js_1.Transport(options);
-        this.#session = { api, transport, live: new live_js_1.LiveQueries(transport) };
+        this.#session = { api, transport, live: new live_js_1.LiveQueries(transport), memberships: new membership_js_1.Memberships(transport.socket) };
     }
     /** Returns an actor. Every key exists, with an empty state. */
     actor(kind, key) {

@@ -18,10 +18,10 @@ export interface Problem {
     committed?: boolean;
     retry_after_ms?: number;
 }
-/** The error of every call, list, run and live query. */
+/** The error of every call, list, run and subscription. */
 export declare class RingmasterError extends Error {
     name: string;
-    /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `bad_response` or `canceled`. */
+    /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `no_socket`, `bad_response` or `canceled`. */
     readonly code: string;
     /** Whether the call ran. */
     readonly outcome: Outcome;

@@ -4,10 +4,10 @@ exports.RingmasterError = void 0;
 exports.isTemporary = isTemporary;
 exports.textOf = textOf;
 exports.validated = validated;
-/** The error of every call, list, run and live query. */
+/** The error of every call, list, run and subscription. */
 class RingmasterError extends Error {
     name = "RingmasterError";
-    /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `bad_response` or `canceled`. */
+    /** A node's code, such as `rejected` or `forbidden`, or `unreachable`, `no_token`, `no_socket`, `bad_response` or `canceled`. */
     code;
     /** Whether the call ran. */
     outcome;

@@ -1,219 +1,104 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.LiveQueries = exports.connecting = void 0;
-// All live queries of a client share one stream, POST /v1/live, because a browser opens only six HTTP/1.1
-// connections to a node. A stream has a fixed set of queries. When the set changes, a new stream replaces it.
+exports.LiveQueries = void 0;
+const attempt_js_1 = require("./attempt.js");
+const entry_js_1 = require("./entry.js");
 const error_js_1 = require("./error.js");
-const transport_js_1 = require("./transport.js");
+const listeners_js_1 = require("./listeners.js");
+const stream_js_1 = require("./stream.js");
 /** Further queries get another stream. */
 const queriesPerStream = 250;
-/** The times, in milliseconds, for a response to begin, and between two of the keepalives that a node sends every 15 s. */
-const openTimeout = 10_000;
-const silenceTimeout = 40_000;
-/** How long a stream may take for its first replies before a change replaces it, and how long it keeps unused queries. */
-const grace = 1000;
-exports.connecting = { connected: false };
+/** How long a query waits for the socket before it uses HTTP, in milliseconds. */
+const socketPatience = 1000;
 /** The live queries of a client. */
 class LiveQueries {
     transport;
+    #followed = new Map();
     #streams = [];
     constructor(transport) {
         this.transport = transport;
     }
     /** Returns the state of a query that has listeners. */
     stateOf(call) {
-        return this.#streamOf(call)?.entries.get(call)?.state ?? exports.connecting;
+        return this.#followed.get(call)?.[0].state ?? entry_js_1.connecting;
     }
     /** Calls a listener with each state, until the returned function is called. */
     subscribe(call, decode, listener) {
-        let stream = this.#streamOf(call) ?? this.#streams.find(({ entries }) => entries.size < queriesPerStream);
-        if (!stream) {
-            stream = new Stream(this.transport);
-            this.#streams.push(stream);
-        }
-        const entry = stream.entries.get(call) ?? { call, decode, listeners: new Set(), state: exports.connecting, digest: "", failures: 0 };
+        const [entry = new entry_js_1.Entry(call, decode), stop = this.#follow(entry)] = this.#followed.get(call) ?? [];
+        this.#followed.set(call, [entry, stop]);
         const own = (state) => listener(state); // a listener may subscribe twice
         entry.listeners.add(own);
-        stream.add(entry);
-        if (entry.state !== exports.connecting)
-            notify(entry, own);
+        if (entry.state !== entry_js_1.connecting)
+            (0, listeners_js_1.notify)(entry.listeners, entry.state, [own]);
         return () => {
             entry.listeners.delete(own);
             // React unsubscribes and subscribes again at once.
-            setTimeout(() => entry.listeners.size || stream.remove(entry));
+            setTimeout(() => {
+                if (entry.listeners.size || this.#followed.get(call)?.[0] !== entry)
+                    return;
+                this.#followed.delete(call);
+                stop();
+            });
         };
     }
-    #streamOf(call) {
-        return this.#streams.find(({ entries }) => entries.has(call));
+    /** Serves a query by either the socket or a stream, until the returned function is called. Each new socket takes it back. */
+    #follow(entry) {
+        const { socket } = this.transport;
+        let stream;
+        let timer;
+        const enterStream = () => {
+            stream ??= this.#streamWithRoom();
+            stream.add(entry);
+        };
+        const leaveStream = () => {
+            clearTimeout(timer);
+            stream?.remove(entry);
+            stream = timer = undefined;
+        };
+        const end = (problem) => {
+            // A stream tries other nodes, and has other limits.
+            const mayPass = (0, error_js_1.isTemporary)(problem) || ["not_found", "too_large"].includes(problem.code);
+            const waits = !socket.isLasting(++entry.failures) && problem.code === "overloaded";
+            entry.disconnect(mayPass ? undefined : problem);
+            if (mayPass && !waits)
+                enterStream();
+            else
+                socket.repeat(subscription, (0, attempt_js_1.backoff)(entry.failures, problem, 10_000));
+        };
+        const subscription = {
+            hasFallback: true,
+            request: () => {
+                leaveStream();
+                return `"type":"live",${entry.request()}`;
+            },
+            receive: (message) => {
+                if (message.type === "value")
+                    entry.accept(message, socket.node);
+                if (message.type === "end" && message.error)
+                    end(message.error);
+            },
+            lost: (_, failures) => {
+                if (!stream)
+                    entry.disconnect();
+                if (failures > 1)
+                    enterStream();
+                else
+                    timer ??= setTimeout(enterStream, socketPatience);
+            },
+        };
+        socket.add(subscription);
+        return () => {
+            leaveStream();
+            void socket.remove(subscription);
+        };
+    }
+    #streamWithRoom() {
+        let stream = this.#streams.find(({ entries }) => entries.size < queriesPerStream);
+        if (!stream) {
+            stream = new stream_js_1.Stream(this.transport);
+            this.#streams.push(stream);
+        }
+        return stream;
     }
 }
 exports.LiveQueries = LiveQueries;
-/** A listener that throws must not end the stream. */
-function notify(entry, listener) {
-    const state = entry.state;
-    queueMicrotask(() => entry.listeners.has(listener) && listener(state));
-}
-function update(entry, state) {
-    const old = entry.state;
-    if (Object.is(state.data, old.data) && state.node === old.node && state.error?.message === old.error?.message)
-        return;
-    entry.state = state;
-    for (const listener of entry.listeners)
-        notify(entry, listener);
-}
-/** Keeps a connection open for some queries. */
-class Stream {
-    transport;
-    entries = new Map();
-    #running = false;
-    /** Ends the connection, or the pause between two connections. */
-    #end = new AbortController();
-    /** The next connection is due at `#restartAt`, but not before `#keepUntil`. Otherwise, constant changes would starve it. */
-    #restartAt = Number.POSITIVE_INFINITY;
-    #keepUntil = Number.POSITIVE_INFINITY;
-    #timer;
-    constructor(transport) {
-        this.transport = transport;
-    }
-    add(entry) {
-        if (this.entries.has(entry.call))
-            return;
-        this.entries.set(entry.call, entry);
-        this.#restartIn(0);
-        if (!this.#running)
-            void this.#run();
-    }
-    remove(entry) {
-        if (this.entries.get(entry.call) !== entry)
-            return;
-        this.entries.delete(entry.call);
-        if (this.entries.size)
-            this.#restartIn(grace);
-        else
-            this.#end.abort();
-    }
-    #restartIn(delay) {
-        this.#restartAt = Math.min(this.#restartAt, performance.now() + delay);
-        this.#schedule();
-    }
-    #keepFor(time) {
-        this.#keepUntil = performance.now() + time;
-        this.#schedule();
-    }
-    #schedule() {
-        clearTimeout(this.#timer);
-        const delay = Math.max(this.#restartAt, this.#keepUntil) - performance.now();
-        if (delay < 2 ** 31)
-            this.#timer = setTimeout(() => this.#end.abort(), delay);
-    }
-    async #run() {
-        this.#running = true;
-        await (0, transport_js_1.sleep)(0); // the queries of one render start together
-        while (this.entries.size) {
-            const { node } = this.transport;
-            const entries = [...this.entries.values()];
-            this.#end = new AbortController();
-            this.#restartAt = Number.POSITIVE_INFINITY;
-            const failure = await this.#connect(node, entries);
-            this.#keepFor(Number.POSITIVE_INFINITY);
-            if (!failure)
-                continue;
-            this.transport.leave(node, failure.problem);
-            for (const entry of entries)
-                this.#fail(entry, failure.problem, true);
-            this.#end = new AbortController();
-            if (this.entries.size)
-                await (0, transport_js_1.sleep)((0, transport_js_1.backoff)(Math.min(...entries.map((e) => e.failures)) - 1, failure.problem), this.#end.signal);
-        }
-        this.#running = false;
-    }
-    /** Serves one connection. It returns nothing if this client has ended it. */
-    async #connect(node, entries) {
-        const end = this.#end;
-        let silent = false;
-        let watchdog;
-        const expectWithin = (time) => {
-            clearTimeout(watchdog);
-            watchdog = setTimeout(() => {
-                silent = true;
-                end.abort(new Error("timed out"));
-            }, time);
-        };
-        try {
-            expectWithin(openTimeout);
-            const body = `{"calls":[${entries.map(({ call, digest }) => `{${call},"digest":"${digest}"}`)}]}`;
-            const response = await this.transport.open(node, "/v1/live", body, {}, end.signal);
-            if (response instanceof transport_js_1.Failure)
-                return end.signal.aborted && !silent ? undefined : response;
-            if (!response.body || !response.headers.get("Content-Type")?.startsWith("text/event-stream"))
-                return (0, transport_js_1.badResponse)(node, response);
-            this.#keepFor(grace);
-            this.#restartIn(this.transport.token.renewAt - Date.now());
-            const unanswered = new Set(entries);
-            let open = entries.length;
-            let isProblem = false;
-            for await (const line of lines(response.body, () => expectWithin(silenceTimeout))) {
-                isProblem ||= line === "event: problem";
-                if (!line.startsWith("data: "))
-                    continue;
-                const event = JSON.parse(line.slice("data: ".length));
-                if (isProblem)
-                    return new transport_js_1.Failure(event);
-                const entry = entries[event.call];
-                if (!this.#accept(entry, event, node))
-                    open--;
-                if (unanswered.delete(entry) && !unanswered.size)
-                    this.#keepFor(0);
-            }
-            if (open)
-                throw new Error("the stream ended");
-            clearTimeout(watchdog);
-            await (0, transport_js_1.sleep)(silenceTimeout, end.signal); // each query has set the time of its retry
-            return undefined;
-        }
-        catch (thrown) {
-            return end.signal.aborted && !silent ? undefined : (0, transport_js_1.unreachable)(node, thrown);
-        }
-        finally {
-            clearTimeout(watchdog);
-            end.abort();
-        }
-    }
-    /** Handles an event, and reports whether its query continues. */
-    #accept(entry, event, node) {
-        const { digest, error } = event;
-        if (error && !digest) {
-            const temporary = (0, error_js_1.isTemporary)(error);
-            if (temporary || error.code === "not_found")
-                this.transport.leave(node, error);
-            this.#fail(entry, error, temporary);
-            this.#restartIn((0, transport_js_1.backoff)(entry.failures, error, temporary ? 2000 : 10_000));
-            return false;
-        }
-        const data = error ? undefined : "reply" in event ? entry.decode(event.reply) : entry.state.data;
-        entry.digest = error ? "" : digest;
-        entry.failures = 0;
-        update(entry, { data, error: error && new error_js_1.RingmasterError(error), connected: true, node });
-        return true;
-    }
-    /** An error that may pass is shown only after every node has failed, so that a failover shows none. */
-    #fail(entry, problem, mayPass) {
-        const shown = ++entry.failures > this.transport.nodes.length + 1 || !mayPass;
-        update(entry, { data: entry.state.data, error: shown ? new error_js_1.RingmasterError(problem) : entry.state.error, connected: false });
-    }
-}
-/** Yields the lines of a body, and calls `alive` before it waits for each chunk. */
-async function* lines(body, alive) {
-    const reader = body.getReader();
-    const decoder = new TextDecoder();
-    for (let rest = "";;) {
-        alive();
-        const { done, value } = await reader.read();
-        if (done)
-            return;
-        const parts = decoder.decode(value, { stream: true }).split("\n");
-        parts[0] = rest + parts[0];
-        rest = parts.pop();
-        yield* parts;
-    }
-}

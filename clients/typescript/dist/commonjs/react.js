@@ -1,8 +1,12 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.useLive = useLive;
+exports.usePresence = usePresence;
+exports.useBroadcast = useBroadcast;
+exports.useEvents = useEvents;
 const react_1 = require("react");
-const live_js_1 = require("./live.js");
+const entry_js_1 = require("./entry.js");
+const membership_js_1 = require("./membership.js");
 /**
  * Follows a query while the component is mounted. The query may be created in each render, but its client must
  * stay the same. With `null`, the hook follows nothing.
@@ -11,7 +15,39 @@ function useLive(query) {
     // biome-ignore lint/correctness/useExhaustiveDependencies: equal queries are different objects
     const store = (0, react_1.useMemo)(() => ({
         subscribe: (onChange) => query?.subscribe(onChange) ?? (() => { }),
-        get: () => query?.state ?? live_js_1.connecting,
+        get: () => query?.state ?? entry_js_1.connecting,
     }), [query?.live, query?.id]);
-    return (0, react_1.useSyncExternalStore)(store.subscribe, store.get, () => live_js_1.connecting);
+    return (0, react_1.useSyncExternalStore)(store.subscribe, store.get, () => entry_js_1.connecting);
+}
+/** Keeps the client in an actor while the component is mounted. As in `useLive`, the argument may be new in each render, or `null`. */
+function usePresence(presence) {
+    // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+    const store = (0, react_1.useMemo)(() => ({
+        subscribe: (onChange) => presence?.join(onChange) ?? (() => { }),
+        get: () => presence?.state ?? membership_js_1.absent,
+    }), [presence?.session, presence?.actor, presence?.request]);
+    return (0, react_1.useSyncExternalStore)(store.subscribe, store.get, () => membership_js_1.absent);
+}
+/** Calls a listener with the broadcasts of a name. Some component must also call `usePresence`. */
+function useBroadcast(presence, name, listener) {
+    const newest = useNewest(listener);
+    // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+    (0, react_1.useEffect)(() => presence?.listen(name, (data, sender) => newest.current(data, sender)), [presence?.session, presence?.actor, name]);
+}
+/** Calls a listener with each event while the component is mounted. Only another actor or other types restart the subscription. */
+function useEvents(events, listener, options) {
+    const newest = useNewest({ ...options, listener });
+    // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
+    (0, react_1.useEffect)(() => events?.subscribe((event) => newest.current.listener(event), {
+        onGap: () => newest.current.onGap?.(),
+        onError: (error) => (newest.current.onError ?? console.error)(error),
+    }), [events?.session, events?.id]);
+}
+/** Gives a subscription the value of the newest render. */
+function useNewest(value) {
+    const newest = (0, react_1.useRef)(value);
+    (0, react_1.useEffect)(() => {
+        newest.current = value;
+    });
+    return newest;
 }

@@ -10,6 +10,8 @@ export declare class Token {
     get(): Promise<string>;
     /** Whether a refused token can be replaced. */
     get renews(): boolean;
+    /** Reports whether `get` would return an earlier result again. */
+    isCurrent(text: string | undefined): boolean;
     /** Forgets a token that a node has refused. */
-    discard(text: string): void;
+    discard(text: string | undefined): void;
 }

@@ -1,22 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Transport = exports.Failure = void 0;
-exports.backoff = backoff;
-exports.sleep = sleep;
+exports.Transport = void 0;
 exports.badResponse = badResponse;
-exports.unreachable = unreachable;
+const attempt_js_1 = require("./attempt.js");
 const error_js_1 = require("./error.js");
+const socket_js_1 = require("./socket.js");
 const token_js_1 = require("./token.js");
-/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
-class Failure {
-    problem;
-    inDoubt;
-    constructor(problem, inDoubt = false) {
-        this.problem = problem;
-        this.inDoubt = inDoubt;
-    }
-}
-exports.Failure = Failure;
 /** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
 const timeoutMax = 30 * 60_000;
 /** The time that a node gets for a first attempt, and what the network may add to it. */
@@ -24,40 +13,19 @@ const firstPatience = 5000;
 const networkMargin = 2000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
-/**
- * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
- * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
- */
-const runtimes = globalThis.process?.versions;
-const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
 /** After these refusals, a node still tells the outcome. */
 const refusalsOfRequest = ["invalid", "too_large", "failed"];
-/** Returns the delay after some failures in a row, with jitter. */
-function backoff(failures, problem, most = 2000) {
-    return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
-}
-/** Waits for some time, or until a signal aborts. */
-function sleep(milliseconds, signal) {
-    return new Promise((resolve) => {
-        const end = () => {
-            clearTimeout(timer);
-            signal?.removeEventListener("abort", end);
-            resolve();
-        };
-        const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
-        signal?.addEventListener("abort", end);
-    });
-}
 /** Sends requests to one node, and moves on to the next when it fails. */
 class Transport {
     nodes;
     token;
+    socket;
     /** The node in use. */
     node;
     #timeout;
     /** The nodes whose replies have had a node's headers. A gateway or a user's mock may omit them. */
     #withReceipts = new Set();
-    constructor({ nodes, token, timeout = 30_000 }) {
+    constructor({ nodes, token, timeout = 30_000, WebSocket }) {
         if (!Array.isArray(nodes) || !nodes.length)
             throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
         this.nodes = nodes.map((node) => node
@@ -66,13 +34,17 @@ class Transport {
             .replace(/\/+$/, ""));
         this.node = this.nodes[Math.floor(Math.random() * nodes.length)];
         this.token = new token_js_1.Token(token);
+        this.socket = new socket_js_1.Socket(this, WebSocket);
         this.#timeout = timeout;
     }
     /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
     leave(node, problem) {
         if (node !== this.node || ["overloaded", "no_token"].includes(problem.code))
             return;
-        this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length];
+        this.node = this.after(node);
+    }
+    after(node) {
+        return this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length];
     }
     /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
     async request(path, request) {
@@ -84,7 +56,7 @@ class Transport {
         for (let failures = 0, refusals = 0; left() > 0 && !signal?.aborted;) {
             const [node, began] = [this.node, Date.now()];
             const result = await this.#attempt(node, path, request, patience, left);
-            if (!(result instanceof Failure))
+            if (!(result instanceof attempt_js_1.Failure))
                 return result;
             problem = result.problem;
             inDoubt ||= result.inDoubt && idempotencyKey !== undefined;
@@ -94,23 +66,24 @@ class Transport {
                 break;
             this.leave(node, problem);
             patience = Math.max(patience, 2 * (Date.now() - began)); // the handler may be slow
-            const delay = backoff(failures++, problem);
+            const delay = (0, attempt_js_1.backoff)(failures++, problem);
             if (delay + attemptMin > left())
                 break;
-            await sleep(delay, signal);
+            await (0, attempt_js_1.sleep)(delay, signal);
         }
         if (signal?.aborted)
             problem = { code: "canceled", message: (0, error_js_1.textOf)(signal.reason) };
-        if (!sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
+        if (inDoubt && !attempt_js_1.sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
             const question = { body: "", idempotencyKey, signal };
             const outcome = await this.#attempt(this.node, outcomePath, question, firstPatience, left);
-            inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
+            inDoubt = outcome instanceof attempt_js_1.Failure || outcome?.state !== "fenced";
         }
         throw new error_js_1.RingmasterError(problem, idempotencyKey, inDoubt);
     }
     async #attempt(node, path, request, patience, left) {
-        const { body, idempotencyKey, maxLag, signal } = request;
-        const headers = { "Request-Timeout": `${Math.ceil(Math.min(patience, left() * 0.9))}ms` };
+        const { body, idempotencyKey, maxLag, signal, target } = request;
+        const timeout = Math.ceil(Math.min(patience, left() * 0.9));
+        const headers = { "Request-Timeout": `${timeout}ms` };
         if (idempotencyKey)
             headers["Idempotency-Key"] = idempotencyKey;
         if (maxLag)
@@ -120,15 +93,22 @@ class Transport {
         const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
         signal?.addEventListener("abort", abort);
         try {
+            if (target) {
+                // A header loses the spaces at the end of a key, and all attempts need the same one.
+                const call = { ...target, idempotency_key: idempotencyKey?.trim(), timeout_ms: timeout, max_lag_ms: maxLag && Math.ceil(maxLag) };
+                const result = await this.socket.call(node, `${JSON.stringify(call).slice(1, -1)},"request":${body}`, attempt.signal);
+                if (result)
+                    return result instanceof attempt_js_1.Failure ? result : result.reply;
+            }
             // The device may sleep while it waits for a token.
             const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
-            if (response instanceof Failure)
+            if (response instanceof attempt_js_1.Failure)
                 return response;
-            const json = parse(await response.text());
-            return json === undefined || (request.isCall && !this.#isReply(node, response)) ? badResponse(node, response) : json;
+            const json = (0, attempt_js_1.parse)(await response.text());
+            return json === undefined || (target && !this.#isReply(node, response)) ? badResponse(node, response) : json;
         }
         catch (thrown) {
-            return unreachable(node, thrown);
+            return (0, attempt_js_1.unreachable)(node, thrown);
         }
         finally {
             clearTimeout(timer);
@@ -151,7 +131,7 @@ class Transport {
                 throw new Error("timed out while waiting for the token");
         }
         catch (thrown) {
-            return new Failure({ code: "no_token", message: (0, error_js_1.textOf)(thrown) });
+            return new attempt_js_1.Failure({ code: "no_token", message: (0, error_js_1.textOf)(thrown) });
         }
         if (token)
             headers.Authorization = `Bearer ${token}`;
@@ -161,12 +141,16 @@ class Transport {
         const response = await fetch(node + path, { method, headers, body: body ?? null, signal, redirect: "manual" });
         if (response.ok)
             return response;
-        const problem = parse(await response.text());
+        const problem = (0, attempt_js_1.parse)(await response.text());
         if (!problem?.explain)
             return badResponse(node, response);
+        return this.refusal(problem, token, !attempt_js_1.sendsOnce);
+    }
+    /** Handles a node's error for a request with a token. */
+    refusal(problem, token, mayBeCopy = false) {
         if (problem.code === "unauthenticated")
             this.token.discard(token);
-        return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+        return new attempt_js_1.Failure(problem, mayBeCopy || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
     }
 }
 exports.Transport = Transport;
@@ -175,19 +159,11 @@ function countdown(timeout) {
     const [wall, steady] = [Date.now(), performance.now()];
     return () => timeout - Math.max(Date.now() - wall, performance.now() - steady);
 }
-function parse(text) {
-    try {
-        return JSON.parse(text);
-    }
-    catch {
-        return undefined;
-    }
-}
 /** Describes the response of something other than a node. A proxy's error may pass. */
 function badResponse(node, { status, headers }) {
     const code = status >= 500 || status === 408 || status === 429 ? "unreachable" : "bad_response";
     const message = `${node} answered with status ${status}, but not as a node; check the URL and any proxy`;
-    return new Failure({ code, message, retry_after_ms: Math.min(retryAfter(headers), timeoutMax) }, true);
+    return new attempt_js_1.Failure({ code, message, retry_after_ms: Math.min(retryAfter(headers), timeoutMax) }, true);
 }
 /** Returns the milliseconds in the header Retry-After, which has seconds or a date. The server's clock may differ from ours. */
 function retryAfter(headers) {
@@ -196,10 +172,4 @@ function retryAfter(headers) {
         return Number(text) * 1000;
     const now = Date.parse(headers.get("Date") ?? "") || Date.now();
     return Date.parse(text) - now || 0;
-}
-/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
-function unreachable(node, thrown) {
-    const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
-    const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
-    return new Failure({ code: "unreachable", message: `no answer from ${node}: ${(0, error_js_1.textOf)(thrown)}${hint}` }, !unsent);
 }

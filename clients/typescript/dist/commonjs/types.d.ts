@@ -9,6 +9,9 @@ export interface KindSchema {
     queries?: Methods;
     signals?: Methods;
     tasks?: Methods;
+    join?: string;
+    broadcasts?: Methods;
+    events?: Methods;
 }
 /** The value `api` of the file that `ringmaster kinds types` generates. */
 export interface Api<Kinds = unknown> {

@@ -1,0 +1,60 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.sendsOnce = exports.Failure = void 0;
+exports.backoff = backoff;
+exports.sleep = sleep;
+exports.randomKey = randomKey;
+exports.parse = parse;
+exports.unreachable = unreachable;
+// What attempts over HTTP and over the socket share.
+const error_js_1 = require("./error.js");
+/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
+class Failure {
+    problem;
+    inDoubt;
+    constructor(problem, inDoubt = false) {
+        this.problem = problem;
+        this.inDoubt = inDoubt;
+    }
+}
+exports.Failure = Failure;
+/**
+ * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
+ * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
+ */
+const runtimes = globalThis.process?.versions;
+exports.sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
+/** Returns the delay after some failures in a row, with jitter. */
+function backoff(failures, problem, most = 2000) {
+    return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
+}
+/** Waits for some time, or until a signal aborts. */
+function sleep(milliseconds, signal) {
+    return new Promise((resolve) => {
+        const end = () => {
+            clearTimeout(timer);
+            signal?.removeEventListener("abort", end);
+            resolve();
+        };
+        const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
+        signal?.addEventListener("abort", end);
+    });
+}
+/** Pages without HTTPS lack crypto.randomUUID. */
+function randomKey() {
+    return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
+}
+function parse(text) {
+    try {
+        return JSON.parse(text);
+    }
+    catch {
+        return undefined;
+    }
+}
+/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
+function unreachable(node, thrown) {
+    const unsent = exports.sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
+    const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
+    return new Failure({ code: "unreachable", message: `no answer from ${node}: ${(0, error_js_1.textOf)(thrown)}${hint}` }, !unsent);
+}

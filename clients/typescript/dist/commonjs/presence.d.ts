@@ -1,0 +1,32 @@
+import type { Session } from "./actor.js";
+import { type PresenceState } from "./membership.js";
+import type { Arguments, Methods, Part, RequestOf } from "./types.js";
+/** The member that has sent a broadcast, and its user. Both are undefined if the actor has sent it. */
+export interface Sender {
+    client: string | undefined;
+    caller: string | undefined;
+}
+export type Broadcasts<Kind> = Part<Kind, "broadcasts">;
+export type BroadcastListener<Kind, Name extends keyof Broadcasts<Kind>> = (data: Part<Broadcasts<Kind>[Name], "0">, sender: Sender) => void;
+/** A client's presence in one actor. Creating one sends nothing, and all of one actor share one membership. */
+export declare class Presence<Kind = unknown> {
+    #private;
+    /** What the actors of its client share. */
+    readonly session: Session;
+    /** The actor's names, and the request of the join, in JSON. */
+    readonly actor: string;
+    readonly request: string;
+    constructor(
+    /** What the actors of its client share. */
+    session: Session, 
+    /** The actor's names, and the request of the join, in JSON. */
+    actor: string, request: string, types: Methods | undefined);
+    /** The current state of the membership. */
+    get state(): PresenceState;
+    /** Keeps the client in the actor, until each join's returned function is called. Without a listener, errors go to the console. */
+    join(listener?: (state: PresenceState) => void): () => void;
+    /** Sends a message to the members, or drops it while not connected. Above 100 per second, only the newest of each name is sent. */
+    broadcast<Name extends keyof Broadcasts<Kind> & string>(name: Name, ...[data]: Arguments<RequestOf<Broadcasts<Kind>[Name]>>): void;
+    /** Calls a listener with the broadcasts of a name, including this client's, until the returned function is called. It does not join. */
+    listen<Name extends keyof Broadcasts<Kind> & string>(name: Name, listener: BroadcastListener<Kind, Name>): () => void;
+}

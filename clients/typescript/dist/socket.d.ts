@@ -1,0 +1,63 @@
+import { type Failure, type Timer } from "./attempt.js";
+import { type Problem } from "./error.js";
+import type { Transport } from "./transport.js";
+/** The class WebSocket of a runtime, or of a package such as ws. */
+export type SocketClass = new (url: string) => {
+    send(text: string): void;
+    close(code?: number): void;
+};
+/** A message of a node. Each type has only some of the fields. */
+export interface Message {
+    type: string;
+    id: number;
+    error?: Problem;
+    client?: string;
+    caller?: string;
+    heartbeat_ms: number;
+    bytes_max: number;
+    reply?: unknown;
+    digest?: string;
+    name: string;
+    data: unknown;
+    time: string;
+    position: string;
+    gap?: boolean;
+    send?: string[];
+    listen?: string[];
+}
+/** A request that each new connection repeats. */
+export interface Subscription {
+    /** Returns its JSON, without the braces and the ID, right before it is sent. */
+    request(): string;
+    receive(message: Message): void;
+    /** Reports that there is no connection, after some failures in a row. */
+    lost(problem: Problem, failures: number): void;
+    /** Whether HTTP can serve it meanwhile. */
+    hasFallback?: boolean;
+    /** The socket sets these: the ID of its newest request, and the timer for the next. */
+    id?: number;
+    timer?: Timer;
+}
+export declare const tooLarge: Problem;
+/** Keeps a connection to some node while it is in use. */
+export declare class Socket {
+    #private;
+    /** The node of the connection, or of the next attempt. */
+    node: string;
+    /** The node's greeting, while the socket is connected. */
+    hello: Message | undefined;
+    constructor(transport: Transport, socketClass?: SocketClass | false | undefined);
+    /** Sends a call to a node, and returns its result. It returns nothing if the call has not run, and needs HTTP. */
+    call(node: string, fields: string, signal: AbortSignal): Promise<Message | Failure | undefined>;
+    /** Sends a message, unless there is no connection, or the node would close it for the size. */
+    send(id: number | undefined, fields: string): boolean;
+    add(subscription: Subscription): void;
+    /** Cancels a subscription, and waits for its end. */
+    remove(subscription: Subscription): Promise<void>;
+    /** Sends a subscription that has ended again. */
+    repeat(subscription: Subscription, delay: number): void;
+    /** Repeats a subscription that has failed, at another node if that may help. It returns false if the problem is final. */
+    retry(subscription: Subscription, problem: Problem, failures: number): boolean;
+    /** Reports whether every node has failed. Until then, errors stay hidden, so that a failover shows none. */
+    isLasting(failures: number): boolean;
+}

@@ -1,0 +1,57 @@
+// What attempts over HTTP and over the socket share.
+import { type Problem, textOf } from "./error.js";
+
+export type Timer = ReturnType<typeof setTimeout> | undefined;
+
+/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
+export class Failure {
+  constructor(
+    readonly problem: Problem,
+    readonly inDoubt = false,
+  ) {}
+}
+
+/**
+ * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
+ * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
+ */
+const runtimes = globalThis.process?.versions;
+export const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
+
+/** Returns the delay after some failures in a row, with jitter. */
+export function backoff(failures: number, problem: Problem, most = 2000): number {
+  return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
+}
+
+/** Waits for some time, or until a signal aborts. */
+export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
+    signal?.addEventListener("abort", end);
+  });
+}
+
+/** Pages without HTTPS lack crypto.randomUUID. */
+export function randomKey(): string {
+  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
+}
+
+export function parse<T>(text: string): T | undefined {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
+export function unreachable(node: string, thrown: unknown): Failure {
+  const unsent = sendsOnce && (thrown as { cause?: { code?: string } } | undefined)?.cause?.code === "ECONNREFUSED";
+  const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
+  return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
+}

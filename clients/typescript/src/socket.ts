@@ -1,0 +1,260 @@
+// The one WebSocket of a client. docs/reference/socket.md describes its messages.
+
+import { backoff, type Failure, parse, randomKey, type Timer, unreachable } from "./attempt.js";
+import { isTemporary, type Problem, textOf } from "./error.js";
+import type { Transport } from "./transport.js";
+
+/** The class WebSocket of a runtime, or of a package such as ws. */
+export type SocketClass = new (url: string) => { send(text: string): void; close(code?: number): void };
+
+/** A message of a node. Each type has only some of the fields. */
+export interface Message {
+  type: string;
+  id: number;
+  error?: Problem;
+  client?: string;
+  caller?: string;
+  heartbeat_ms: number;
+  bytes_max: number;
+  reply?: unknown;
+  digest?: string;
+  name: string;
+  data: unknown;
+  time: string;
+  position: string;
+  gap?: boolean;
+  send?: string[];
+  listen?: string[];
+}
+
+/** A request that each new connection repeats. */
+export interface Subscription {
+  /** Returns its JSON, without the braces and the ID, right before it is sent. */
+  request(): string;
+  receive(message: Message): void;
+  /** Reports that there is no connection, after some failures in a row. */
+  lost(problem: Problem, failures: number): void;
+  /** Whether HTTP can serve it meanwhile. */
+  hasFallback?: boolean;
+  /** The socket sets these: the ID of its newest request, and the timer for the next. */
+  id?: number;
+  timer?: Timer;
+}
+
+/** How long an unused socket stays open, in milliseconds. Outside of browsers, it delays the end of the process. */
+const linger = globalThis.location && !globalThis.process?.versions?.node ? 30_000 : 250;
+const openTimeout = 5000;
+/** A node refuses further calls. */
+const callsMax = 1024;
+
+export const tooLarge: Problem = { code: "too_large", message: "the message is too large" };
+
+/** Keeps a connection to some node while it is in use. */
+export class Socket {
+  /** The node of the connection, or of the next attempt. */
+  node = "";
+  /** The node's greeting, while the socket is connected. */
+  hello: Message | undefined;
+  readonly #transport: Transport;
+  readonly #class: SocketClass | false | undefined;
+  readonly #subscriptions = new Set<Subscription>();
+  /** The receivers of open requests, by ID. They get nothing if the connection ends. */
+  readonly #receivers = new Map<number | undefined, (message?: Message) => void>();
+  #connection: (WebSocket & { terminate?(): void }) | undefined;
+  #session: string | undefined;
+  #token: string | undefined;
+  #lastId = 0;
+  #lastCall = 0;
+  /** The last failure, and the number of failures since the last greeting. */
+  #problem: Problem = { code: "no_socket", message: "presence and events need a WebSocket; set the option WebSocket of connect" };
+  #failures = 0;
+  /** Counts connections until one lasts for a heartbeat, so that short ones cause pauses too. */
+  #attempts = 0;
+  #retryAt = 0;
+  /** Ends a silent connection, or the pause before the next one. */
+  #timer: Timer;
+  #idleTimer: Timer;
+  #renewalTimer: Timer;
+
+  constructor(transport: Transport, socketClass: SocketClass | false | undefined = globalThis.WebSocket) {
+    this.#transport = transport;
+    this.#class = socketClass;
+  }
+
+  /** Sends a call to a node, and returns its result. It returns nothing if the call has not run, and needs HTTP. */
+  async call(node: string, fields: string, signal: AbortSignal): Promise<Message | Failure | undefined> {
+    const now = Date.now();
+    if (now - this.#lastCall < linger && now >= this.#retryAt) this.#connect(node); // a single call is not worth a socket
+    this.#lastCall = now;
+    if (!this.#connection || node !== this.node) return;
+    this.#closeWhenIdle();
+    if (!this.#transport.token.isCurrent(this.#token) || this.#receivers.size >= callsMax + this.#subscriptions.size) return;
+    const id = ++this.#lastId;
+    if (!this.send(id, `"type":"call",${fields}`)) return;
+    const result = await new Promise<Message | undefined>((resolve) => {
+      this.#receivers.set(id, resolve);
+      signal.addEventListener("abort", () => resolve(undefined));
+    });
+    this.#forget(id);
+    if (!result) return unreachable(node, signal.reason ?? "the WebSocket closed");
+    if (!result.error) return result;
+    // Only HTTP reaches a kind that other nodes serve.
+    return result.error.code === "not_found" ? undefined : this.#transport.refusal(result.error, this.#token);
+  }
+
+  /** Sends a message, unless there is no connection, or the node would close it for the size. */
+  send(id: number | undefined, fields: string): boolean {
+    const room = this.hello?.bytes_max;
+    if (!room || (fields.length * 3 > room && new Blob([fields]).size > room)) return false;
+    this.#connection?.send(`{"id":${id},${fields}}`);
+    return true;
+  }
+
+  add(subscription: Subscription): void {
+    this.#subscriptions.add(subscription);
+    if (this.hello) this.#request(subscription);
+    else subscription.lost(this.#problem, this.#class ? this.#failures : Infinity);
+    if (this.#subscriptions.size === 1 || !subscription.hasFallback) this.#connect(this.#transport.node);
+  }
+
+  /** Cancels a subscription, and waits for its end. */
+  async remove(subscription: Subscription): Promise<void> {
+    const { id, timer } = subscription;
+    clearTimeout(timer);
+    if (!this.#subscriptions.delete(subscription)) return;
+    this.#closeWhenIdle();
+    if (!this.#receivers.has(id)) return;
+    this.send(id, '"type":"cancel"');
+    return new Promise((resolve) => this.#receivers.set(id, (message) => (!message || message.type === "end") && resolve()));
+  }
+
+  /** Sends a subscription that has ended again. */
+  repeat(subscription: Subscription, delay: number): void {
+    subscription.timer = setTimeout(() => this.#request(subscription), delay);
+  }
+
+  /** Repeats a subscription that has failed, at another node if that may help. It returns false if the problem is final. */
+  retry(subscription: Subscription, problem: Problem, failures: number): boolean {
+    const hasUntriedNodes = failures < this.#transport.nodes.length;
+    if (!isTemporary(problem) && !(problem.code === "not_found" && hasUntriedNodes)) return false;
+    // A move interrupts all other requests, so a lasting problem causes few.
+    if (problem.code !== "overloaded" && (hasUntriedNodes || failures % 4 === 0)) this.#fail(problem);
+    else this.repeat(subscription, Math.min(backoff(failures, problem), 3000));
+    return true;
+  }
+
+  /** Reports whether every node has failed. Until then, errors stay hidden, so that a failover shows none. */
+  isLasting(failures: number): boolean {
+    return failures > this.#transport.nodes.length + 1;
+  }
+
+  #request(subscription: Subscription): void {
+    const id = ++this.#lastId;
+    subscription.id = id;
+    if (this.send(id, subscription.request())) this.#receivers.set(id, (message) => message && subscription.receive(message));
+    else subscription.receive({ type: "end", error: tooLarge } as Message);
+  }
+
+  #forget(id: number): void {
+    this.#receivers.delete(id);
+    this.#closeWhenIdle();
+  }
+
+  #closeWhenIdle(): void {
+    clearTimeout(this.#idleTimer);
+    if (this.#class) this.#idleTimer = setTimeout(() => this.#subscriptions.size + this.#receivers.size || this.#close(), linger);
+  }
+
+  #connect(node: string): void {
+    if (this.#connection || !this.#class) return;
+    this.node = node;
+    this.#expectWithin(this.isLasting(this.#failures) ? 2 * openTimeout : openTimeout);
+    try {
+      const url = new URL(`${node}/v1/socket`, globalThis.location?.href);
+      const connection = new this.#class(url.href.replace("http", "ws")) as WebSocket;
+      const isCurrent = () => connection === this.#connection;
+      this.#connection = connection;
+      connection.onopen = () => isCurrent() && this.#greet();
+      connection.onmessage = ({ data }) => isCurrent() && this.#receive(parse(data));
+      connection.onerror = connection.onclose = () => isCurrent() && this.#break("the WebSocket closed, or a proxy blocks it");
+    } catch (thrown) {
+      this.#break(thrown);
+    }
+  }
+
+  /** Sends the token, unless the node has it. */
+  async #greet(): Promise<void> {
+    const connection = this.#connection;
+    const { token } = this.#transport;
+    try {
+      const text = await token.get();
+      if (connection !== this.#connection) return;
+      this.#session ??= randomKey();
+      if (text !== this.#token) connection?.send(JSON.stringify({ type: "hello", token: text, session: this.#session }));
+      this.#token = text;
+      clearTimeout(this.#renewalTimer);
+      this.#renewalTimer = setTimeout(() => this.#greet(), Math.min(token.renewAt - Date.now(), 60_000));
+    } catch (thrown) {
+      if (connection === this.#connection) this.#fail({ code: "no_token", message: textOf(thrown) });
+    }
+  }
+
+  #receive(message: Message | undefined): void {
+    if (!message) return;
+    const { type, id, error } = message;
+    if (type === "hello" && !this.hello) {
+      this.hello = message;
+      this.#failures = 0;
+      this.#transport.node = this.node;
+      for (const subscription of this.#subscriptions) this.#request(subscription);
+    }
+    if (this.hello) this.#expectWithin(2 * this.hello.heartbeat_ms);
+    if (type === "heartbeat" && this.hello) {
+      this.#attempts = 0;
+      void this.#greet(); // the timers of a background tab are late
+    }
+    if (type === "close" && error) this.#fail(this.#transport.refusal(error, this.#token).problem);
+    const receiver = this.#receivers.get(id);
+    if (type === "end") this.#forget(id);
+    receiver?.(message);
+  }
+
+  #expectWithin(time: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#break("the WebSocket timed out"), time);
+  }
+
+  #break(cause: unknown): void {
+    this.#fail(unreachable(this.node, cause).problem);
+  }
+
+  /** Ends the connection, and moves on to the next node. */
+  #fail(problem: Problem): void {
+    const subscriptions = [...this.#subscriptions];
+    const next = this.#transport.after(this.node);
+    if (this.hello) this.#transport.leave(this.node, problem);
+    this.#close();
+    this.#problem = problem;
+    this.#failures++;
+    const most = subscriptions.every(({ hasFallback }) => hasFallback) ? 20_000 : 2000;
+    const pause = Math.min(backoff(this.#attempts++, problem, most), most * 1.5);
+    this.#retryAt = Date.now() + pause;
+    for (const subscription of subscriptions) subscription.lost(problem, this.#failures);
+    if (!subscriptions.length) return;
+    // In a background tab, a timer could outlast the grace period of a membership.
+    if (this.#attempts <= this.#transport.nodes.length) this.#connect(next);
+    else this.#timer = setTimeout(() => this.#connect(next), pause);
+  }
+
+  #close(): void {
+    const connection = this.#connection;
+    this.#connection = this.hello = this.#token = undefined;
+    clearTimeout(this.#timer);
+    clearTimeout(this.#renewalTimer);
+    for (const { timer } of this.#subscriptions) clearTimeout(timer);
+    for (const receiver of this.#receivers.values()) receiver();
+    this.#receivers.clear();
+    connection?.close(4000); // keeps the memberships
+    connection?.terminate?.(); // ws would wait 30 s for a silent node
+  }
+}
