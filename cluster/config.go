@@ -221,7 +221,7 @@ type Config struct {
 
 	// AwaitRestore starts no declared schedule (actors.Schedule) until a backup was restored into
 	// the cluster. Set it on all nodes of a new cluster that is meant for a restore: once a schedule
-	// has run, the cluster has data and rejects the backup.
+	// has run, the cluster has data and rejects the backup. For the same reason, no client can join an actor until then.
 	AwaitRestore bool
 
 	// TraceEndpoint is the URL of an OpenTelemetry collector that receives traces of requests

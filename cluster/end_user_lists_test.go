@@ -17,7 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// issue returns a ticket for alice.
+// issue returns a ticket, by default for alice.
 func (s *site) issue(token string, t ticket.Ticket) string {
 	s.t.Helper()
 	t.Subject = cmp.Or(t.Subject, "alice")

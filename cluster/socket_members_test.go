@@ -152,3 +152,9 @@ func TestErasureReachesLeases(t *testing.T) {
 		e.checkFiles()
 	}
 }
+
+func TestReturningMembersLeaveClusterEmptyForRestore(t *testing.T) {
+	t.Parallel()
+	sk := startLounges(t, 1, time.Second, func(cfg *Config) { cfg.AwaitRestore = true }).guest("n1", "ann")
+	sk.expect(sk.request("join", "lounge/eu/1", `"resume":true`), `"code":"unavailable","message":"nobody can join until`)
+}

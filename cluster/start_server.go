@@ -25,7 +25,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	cfg := api.Config{
 		Engine: engine, Finalize: engine.Finalize, Operations: operations, Turns: operations.Turns, Routes: p.routes(o),
 		Forward: o.others.Transport, Limits: p.cfg.APILimits, Registry: registry, Logger: p.logger, Chaos: p.faults.Handler(),
-		MemoryShare: p.memory.Share, PauseWork: engine.PauseWork, Relay: p.relay,
+		MemoryShare: p.memory.Share, PauseWork: engine.PauseWork, Relay: p.relay, AwaitRestore: p.cfg.AwaitRestore,
 
 		TLS: p.trust.Server(), RequireCertificate: p.trust.RequiresCertificate(), Access: p.trust.Policy, Audit: p.audit,
 		AllowOrigins: p.cfg.AllowOrigins, Hosts: []string{p.cfg.Listen, p.cfg.Advertise, p.self.GetApiAddress()},

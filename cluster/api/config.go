@@ -44,6 +44,8 @@ type Config struct {
 	Forward http.RoundTripper
 	// Relay carries broadcasts between nodes. Nil: they stay on this node.
 	Relay sockets.Relay
+	// AwaitRestore lets no client join an actor until a backup was restored.
+	AwaitRestore bool
 	// Chaos serves /v1/chaos, which injects faults. Default: such requests are forbidden.
 	Chaos http.Handler
 	// TrustCallers lets Go clients name the caller of their calls, for tests. It has no effect

@@ -220,7 +220,9 @@ func (s *Server) wireSockets(p *parts, batches *batch.Server) {
 	cfg, limits := &s.cfg, &s.cfg.Limits
 	s.sockets = sockets.NewServer(sockets.Config{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Batches: batches, Hub: p.hub, Reader: p.reader, Watches: p.watches, Relay: cfg.Relay,
-		Keeper:  presence.NewKeeper(presence.Config{Submit: cfg.Engine.Submit, Table: cfg.Engine.Table, Random: rand.Uint64}),
+		Keeper: presence.NewKeeper(presence.Config{
+			Submit: cfg.Engine.Submit, Table: cfg.Engine.Table, Random: rand.Uint64, AwaitRestore: cfg.AwaitRestore,
+		}),
 		Callers: p.callers, Authenticate: s.guard.authenticateSocket, TrustCallers: cfg.TrustCallers && cfg.Access == nil,
 		Names: p.names, Metrics: p.sockets, Logger: cfg.Logger,
 		Limits: sockets.Limits{

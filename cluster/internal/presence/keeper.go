@@ -37,13 +37,15 @@ const (
 // Submit runs a call. It calls done once, from any goroutine, possibly before it returns.
 type Submit func(call *messages.Call, done func(*messages.Reply))
 
-// Config configures a Keeper. All fields are required.
+// Config configures a Keeper. All functions are required.
 type Config struct {
 	Submit Submit
 	// Table returns the ring's table, or nil.
 	Table func() *messages.Table
 	// Random draws the IDs of leases, which must never repeat in a cluster.
 	Random func() uint64
+	// AwaitRestore refuses members until a backup was restored. Their clients keep returning, and only an empty cluster takes a backup.
+	AwaitRestore bool
 }
 
 // Keeper holds the attachments of one node. Its methods are safe for concurrent use.
@@ -117,6 +119,8 @@ func (k *Keeper) Join(j Join) (*Member, error) {
 	switch table := k.cfg.Table(); {
 	case table == nil:
 		return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "this node belongs to no cluster yet; use another one"}
+	case table.GetRestoring() != 0, k.cfg.AwaitRestore && table.GetRestoredBackup() == "":
+		return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "nobody can join until a backup is restored (--await-restore); retry"}
 	case !feature.Presence.Writable(table):
 		return nil, &actors.Error{Code: actors.CodeFailed, Message: "presence and broadcasts " + protocol.NeedFinalizedUpgrade}
 	case k.lease == nil:

@@ -92,7 +92,7 @@ func (s *Settings) newClusterFlags(g cli.FlagGroup) {
 	g.Add("partitions", cli.Default(&s.Partitions, cluster.DefaultPartitions), "number of partitions in a new cluster", cli.NonZero)
 	g.Add("replicas", cli.Default(&s.Replicas, cluster.DefaultReplicas), "replicas per partition in a new cluster", cli.NonZero)
 	g.Add("separate-logs", &s.SeparateLogs, "give each partition of a new cluster its own log (slower)")
-	g.Add("await-restore", &s.AwaitRestore, "start no declared schedule until a backup was restored; same value on all nodes")
+	g.Add("await-restore", &s.AwaitRestore, "run no declared schedule and no join until a backup was restored; same value on all nodes")
 }
 
 func (s *Settings) placementFlags(g cli.FlagGroup) {
