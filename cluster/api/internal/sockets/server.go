@@ -24,9 +24,11 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -94,6 +96,9 @@ type Server struct {
 	rooms   *rooms
 	feeds   *eventFeeds
 	publish func(*messages.Broadcast)
+	// collecting counts the sockets whose broadcasts wait for their timer.
+	collecting atomic.Int64
+	cores      int
 	// life ends with Close. ticking starts the keeper's ticks with the first join.
 	life    context.Context
 	end     context.CancelFunc
@@ -113,7 +118,7 @@ func NewServer(cfg Config) *Server {
 	}
 	s := &Server{
 		cfg: cfg, buffers: sched.NewBudget(cfg.Limits.BufferBytes), rooms: newRooms(cfg.Metrics),
-		open: map[*socket]struct{}{}, drained: make(chan struct{}),
+		open: map[*socket]struct{}{}, drained: make(chan struct{}), cores: runtime.GOMAXPROCS(0),
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.feeds = newEventFeeds(s.life, &s.cfg)

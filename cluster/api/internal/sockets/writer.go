@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// broadcastPause is the least time between two writes of broadcasts: about one frame of a display. A write costs much more
-	// than a message, so it lets a busy listener get many at once.
-	broadcastPause = 16 * time.Millisecond
+	// A write costs much more than a message, so a socket collects broadcasts first: for writePause for each socket of the node that
+	// already does, divided by the cores. That limits the writes of a busy node, and hardly delays those of a quiet one.
+	writePause, collectMax = 400 * time.Microsecond, 30 * time.Millisecond
+	collectedUsually       = 8
 	// backlogMax limits the unsent broadcasts of a socket, and separately its unsent events. unreadMax limits its other messages.
 	backlogMax = 256 << 10
 	unreadMax  = 2 << 20
@@ -63,11 +64,9 @@ type writer struct {
 	// unread is the size of the messages in tasks, and backlog that of broadcasts.
 	broadcasts      []outgoing
 	unread, backlog int
-	// running is set while a goroutine writes. The timer starts one when the pause after lastBroadcast ends.
-	running, timerSet bool
-	timer             *time.Timer
-	lastBroadcast     time.Time
-	stopped           bool
+	// running is set while a goroutine writes. Broadcasts wait while collecting is set, which the timer ends.
+	running, collecting, stopped bool
+	timer                        *time.Timer
 
 	// The goroutine that writes owns these. ended is set after an error, or the last frame.
 	buffer *bufio.Writer
@@ -138,33 +137,32 @@ func (w *writer) broadcast(o outgoing) {
 		w.backlog -= oldest
 		w.socket.account.release(oldest)
 	}
+	if w.broadcasts == nil {
+		w.broadcasts = make([]outgoing, 0, collectedUsually)
+	}
 	w.broadcasts = append(w.broadcasts, o)
 	w.backlog += o.bytes()
-	if !w.running && !w.timerSet && w.broadcastsDue() {
-		w.running = true
-		go w.run()
+	if len(w.broadcasts) == 1 && !w.collecting {
+		w.collect()
 	}
 }
 
-// broadcastsDue reports whether broadcasts are to be written now. If they are due later, it sets the timer.
-func (w *writer) broadcastsDue() bool {
-	if len(w.broadcasts) == 0 || w.timerSet {
-		return false
-	}
-	wait := broadcastPause - time.Since(w.lastBroadcast)
-	w.timerSet = wait > 0
-	if w.timerSet && w.timer == nil {
-		w.timer = time.AfterFunc(wait, w.endPause)
-	} else if w.timerSet {
+func (w *writer) collect() {
+	s := w.socket.server
+	wait := min(time.Duration(s.collecting.Add(1)-1)*writePause/time.Duration(s.cores), collectMax)
+	w.collecting = true
+	if w.timer == nil {
+		w.timer = time.AfterFunc(wait, w.collected)
+	} else {
 		w.timer.Reset(wait)
 	}
-	return !w.timerSet
 }
 
-func (w *writer) endPause() {
+func (w *writer) collected() {
+	w.socket.server.collecting.Add(-1)
 	w.mu.Lock()
 	idle := !w.running
-	w.running, w.timerSet = true, false
+	w.running, w.collecting = true, false
 	w.mu.Unlock()
 	if idle {
 		w.run()
@@ -175,15 +173,12 @@ func (w *writer) endPause() {
 func (w *writer) take() (tasks []func(), broadcasts []outgoing, backlog int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(w.tasks) == 0 && !w.broadcastsDue() {
+	if len(w.tasks) == 0 && (w.collecting || len(w.broadcasts) == 0) {
 		w.running = false
 		return nil, nil, 0
 	}
 	tasks, broadcasts, backlog = w.tasks, w.broadcasts, w.backlog
 	w.tasks, w.broadcasts, w.backlog = nil, nil, 0
-	if len(broadcasts) > 0 {
-		w.lastBroadcast = time.Now()
-	}
 	return tasks, broadcasts, backlog
 }
 
