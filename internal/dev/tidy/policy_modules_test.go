@@ -96,6 +96,12 @@ var dependencies = []dependency{
 		"verifies the signed tokens of identity providers",
 	},
 	{
+		"github.com/gobwas/ws",
+		[]string{"cluster/api/internal/sockets", "cluster/internal/membership"},
+		[]string{"clients", "cluster/...", "internal/dev/..."},
+		"the handshake and frames of WebSockets, without buffers or goroutines of its own",
+	},
+	{
 		"github.com/go-jose/go-jose/v4",
 		[]string{"cluster/access", "cluster/internal/tickets"},
 		[]string{"cluster", "cluster/access", "cluster/internal/tickets"},

@@ -34,6 +34,7 @@ var layers = []layer{
 	{name: "support", packages: []string{"internal/..."}},
 	{name: "clients", packages: []string{
 		"cluster/client/...", "cluster/access", "cluster/ticket", "cluster/internal/tickets", "cluster/certs",
+		"cluster/internal/membership",
 		"clients", "cluster/hostport", "cluster/backup", "cluster/operator", "internal/apitypes", "internal/nodehttp", "internal/turnview",
 	}},
 	{name: "node", packages: []string{"cluster/...", "cluster/internal/verify/record", "internal/devclock", "internal/pointintime"}},
