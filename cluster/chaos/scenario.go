@@ -28,7 +28,7 @@ func (r *run) startDriver() (err error) {
 		Scenario: r.cfg.scenario, Behaviors: r.cfg.Behaviors, Seed: r.cfg.Seed,
 		Prefix: fmt.Sprintf("s%06x-", time.Now().UnixMicro()&0xffffff), Restored: nodes == nil || nodes.hadData,
 		Clock: &r.clock, Directory: r.directory, Actors: r.knownActors, Callers: r.cfg.forwardsTasks(), OwnTasks: r.cfg.Tasks,
-		Thinking: r.cfg.Thinking, Patience: r.cfg.Patience,
+		Thinking: r.cfg.Thinking, Patience: r.cfg.Patience, Addresses: r.target.Addresses, JoinTimeout: r.cfg.CallTimeout,
 	})
 	if err != nil {
 		return err

@@ -91,7 +91,7 @@ type settled struct {
 	busy, timers string
 }
 
-// settle waits until the last steps have ended, and no send, task or timer within the horizon is
+// settle waits until the last steps have ended, and no departure, send, task or timer within the horizon is
 // pending. It moves the clocks ahead to reach timers.
 func (r *run) settle(workloads *driver.Crew) (end settled) {
 	defer workloads.Dismiss()
@@ -103,6 +103,14 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 		// The clients come first: one that works now may have started something that pending has not seen.
 		done := workloads.Done()
 		idle := workloads.Idle()
+		if idle {
+			began := time.Now()
+			if !r.awaitMembers() {
+				return settled{busy: "the members differ from the open connections"}
+			}
+			since = since.Add(time.Since(began))
+			idle = workloads.Idle() // a departure may have woken a client
+		}
 		busy, due, err := r.pending()
 		end.observed = err == nil && r.cfg.forwardsTasks()
 		waits := r.waits(due)

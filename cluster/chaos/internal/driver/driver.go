@@ -31,6 +31,9 @@ type Config struct {
 	Clock    *Clock
 	// Directory returns the connection of a client.
 	Directory func(index int) actors.Directory
+	// Addresses returns the nodes to which members connect. JoinTimeout limits a join.
+	Addresses   func() []string
+	JoinTimeout time.Duration
 	// Actors returns the actors that an error may mention, although the scenario has not called them.
 	Actors func() []actors.ActorID
 	// Callers is set if the nodes accept the callers of Client.As.
@@ -60,6 +63,8 @@ type Driver struct {
 	counts   *coverage.Report
 	workers  []*worker
 	failures []Failure
+	// members are the clients that take themselves for members, by ID.
+	members map[string]*member
 	// noVerdict explains why the run proves nothing about the scenario.
 	noVerdict string
 }
@@ -67,6 +72,7 @@ type Driver struct {
 // New creates the state of a scenario. Call Close afterwards.
 func New(cfg Config) (d *Driver, err error) {
 	d = &Driver{cfg: cfg, run: scenario.Run{Horizon: scenario.DefaultHorizon}, turn: make(turn, 1), counts: coverage.New()}
+	d.members = map[string]*member{}
 	if cfg.Scenario != nil {
 		env := scenario.Env{Prefix: cfg.Prefix, Restored: cfg.Restored, Rand: rand.New(rand.NewPCG(cfg.Seed, 0xfa4e)), Sleep: d.sleepInFake}
 		d.run, err = scenarios.Start(*cfg.Scenario, env, cfg.Behaviors)

@@ -240,6 +240,27 @@ func (c *Checker) Actors() []actors.ActorID {
 	return c.stream.Actors()
 }
 
+// Members returns the actor of each member's ID, and the IDs of the members that are neither lost nor leaving.
+func (c *Checker) Members() (stored map[string]actors.ActorID, attached map[string]bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	stored, attached = map[string]actors.ActorID{}, map[string]bool{}
+	for actor, members := range c.stream.Members() {
+		for id, m := range members {
+			stored[id] = actor
+			attached[id] = m.GetDeadline() == 0 && !m.GetLeaving()
+		}
+	}
+	return stored, attached
+}
+
+// NextMemberCheck is when the first actor looks at its members' grace periods. It is long ago if none has any.
+func (c *Checker) NextMemberCheck() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Unix(0, c.stream.NextMemberCheck())
+}
+
 // Summary is what a Checker has checked.
 type Summary struct {
 	// Coverage counts committed turns, failed handlers, and the queries whose answers were checked.

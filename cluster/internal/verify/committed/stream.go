@@ -228,15 +228,16 @@ func (s *Stream) Window(read func(*Log)) {
 
 // Open describes the transactions, sends, tasks and timers that are due by the world's latest clock and have not ended.
 // It also returns when one-time timers and retries of tasks are due later, in no order, except for timers that delete
-// their actors.
+// their actors, and those of topics and presence.
 func (s *Stream) Open() (busy []string, later []int64) {
 	now := s.World.LatestClock()
 	busy = []string{s.openLocks(), s.openSends(), s.openTasks(), s.openTimers(0), s.openTopics()}
 	busy = slices.DeleteFunc(busy, func(text string) bool { return text == "" })
 	s.retries(func(at int64) { later = append(later, at) })
 	for id, timers := range s.timers {
-		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) && !protocol.IsHiddenKind(id.Kind) {
+		for name, set := range timers {
+			hidden := protocol.IsHiddenKind(id.Kind) || name == protocol.PresenceTimer
+			if !repeats(set.change.GetTimer()) && !protocol.IsExpiry(set.change) && !s.hasEnded(id) && !hidden {
 				later = append(later, set.due())
 			}
 		}
