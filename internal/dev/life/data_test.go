@@ -169,7 +169,7 @@ func (l *life) importExport() {
 	l.must(errors.Join(os.Remove(file), os.RemoveAll(file+".import")))
 }
 
-// erase erases the person who has been through the most actions, and the newest one.
+// erase erases the person who has been through the most actions, the newest one, and a room with members.
 func (l *life) erase() {
 	people := l.people()
 	for _, o := range []*operation{people[0], people[len(people)-1]} {
@@ -183,6 +183,7 @@ func (l *life) erase() {
 		l.ledger.change(func() { profile.least, profile.most = 0, 0 })
 		l.secrets = append(l.secrets, secret)
 	}
+	l.run("actor", "erase", app.Rooms+"/0", "--yes", "--no-wait")
 	l.run("erasures", "--wait")
 	if files, _ := l.filesWith(l.secrets...); len(files) > 0 {
 		l.t.Fatalf("erased: the erasure is reported as complete, but one of %q is in %q", l.secrets, files)

@@ -6,8 +6,10 @@
 // outside the cluster knows only what callers were told. After each action, the same laws must hold:
 //
 //	once          Every acknowledged effect is there once. Only a loss that was announced is allowed.
+//	              The joins and departures of each client alternate.
 //	whole         An operation has all its effects or none, and each balance is the sum of its entries.
 //	alive         New work of every feature ends, and so does a send between each pair of partitions.
+//	              The members of an actor come to equal its open connections, and hear broadcasts.
 //	copies agree  Queries, lists, indexes, an export, a mirror, a new backup and the archive show the same.
 //	erased        Erased text is in no file of a node, and in no new copy.
 //	true          Commands report what they did. The advice of status, followed literally, ends in HEALTHY.

@@ -36,7 +36,9 @@ func TestApplicationHasEveryEffect(t *testing.T) {
 	}
 	w := actorstest.New(t, behaviors...)
 	job := &pb.Job{Id: "job", Amount: 1, Text: "text", Accounts: []string{"ben", "cat"}}
-	commands := []app.Command{app.Pay, app.Confirm, app.Announce, app.Remind, app.Charge, app.Describe, app.Apply, app.Forget, app.Close}
+	commands := []app.Command{
+		app.Pay, app.Confirm, app.Announce, app.Remind, app.Charge, app.Describe, app.Apply, app.Forget, app.Close, app.Greet,
+	}
 	for _, command := range commands {
 		if _, err := command.Call(t.Context(), w, "ann", job); err != nil && refused(err) != nil {
 			t.Fatal(err)

@@ -57,6 +57,8 @@ var features = []feature{
 	{"ask and derived value", regularly, onceFinalized(confirm)},
 	{"topic", regularly, onceFinalized(announce)},
 	{"watch of an actor", regularly, onceFinalized(attend)},
+	{"member that leaves", seldom, onceFinalized(joinAndLeave)},
+	{"member that vanishes", seldom, onceFinalized(joinAndVanish)},
 	{timerFeature, regularly, remind},
 	{"schedule", seldom, awaitTick},
 	{"task", regularly, charge},

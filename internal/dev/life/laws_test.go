@@ -44,6 +44,7 @@ func (l *life) checkLaws() {
 	l.noteForgotten()
 	l.heal()
 	l.deleteOldData(c, exports)
+	l.checkRooms(c)
 	l.await("flat", l.checkLevels)
 }
 

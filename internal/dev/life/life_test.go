@@ -50,6 +50,8 @@ type life struct {
 	work    *workload
 	events  *inbox
 	mirrors map[string]*mirror
+	// residents start once the upgrade is finalized.
+	residents residents
 	// endpoints has the URL of each subscription.
 	endpoints map[string]string
 	// secrets are all texts that the operator has erased, and forgotten those that handlers erased in the previous step.
@@ -139,6 +141,7 @@ func newLife(t *testing.T, seed uint64) *life {
 
 func (l *life) close() {
 	l.abandonWork()
+	l.residents.running.Wait()
 	if l.site.Processes != nil {
 		if l.t.Failed() {
 			l.recordState()

@@ -40,8 +40,11 @@ type workload struct {
 	ended atomic.Int64
 }
 
-// startWork starts a workload, unless one runs.
+// startWork starts a workload and the residents, unless they run.
 func (l *life) startWork() {
+	if l.finalized.Load() {
+		l.residents.start.Do(l.startResidents)
+	}
 	if l.work != nil {
 		return
 	}
