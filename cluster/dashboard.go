@@ -22,6 +22,7 @@ func (p *parts) openFeed(o *opening) {
 		Usage:    func() (api.Histogram, uint64) { return metrics.Usage(p.store) },
 		Calls:    func() []api.CallStats { return p.server.CallStats() },
 		Tasks:    p.attempts.Stats,
+		Sockets:  func() (int, int) { return p.server.Connections() },
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {
 			return p.server.FollowRingEvents(ctx, from, emit)
 		},

@@ -242,6 +242,7 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 			out.Started = r.Status.Started.UTC().Truncate(time.Millisecond)
 			out.MemoryBytes = rounded(r.MemoryBytes)
 			out.FsyncP99Millis = threeDigits(c.traffic.fsync(m.NodeID, 0.99))
+			out.Sockets, out.Memberships = r.Sockets, r.Memberships
 		}
 		list = append(list, out)
 	}

@@ -27,6 +27,8 @@ type Config struct {
 	Calls func() []apitypes.CallStats
 	// Tasks returns the attempts of tasks that ended at this node; it may be nil.
 	Tasks func() []apitypes.CallStats
+	// Sockets counts the open WebSockets of this node and their memberships; it may be nil.
+	Sockets func() (open, memberships int)
 	// Masterships returns the changes of masters that this node saw, oldest first. Nil: a failover gets the
 	// time of the update that noticed it.
 	Masterships func() []apitypes.MastershipChange
@@ -361,6 +363,9 @@ func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 	r.Fsync, r.MemoryBytes = cfg.Usage()
 	if cfg.Tasks != nil {
 		r.Tasks = cfg.Tasks()
+	}
+	if cfg.Sockets != nil {
+		r.Sockets, r.Memberships = cfg.Sockets()
 	}
 	return r
 }

@@ -93,6 +93,7 @@ func (w *world) feedOf(node string, events func(ctx context.Context, from string
 		Calls:  func() []apitypes.CallStats { return w.callStats(node) },
 		Events: events, Others: api.Peers{Transport: w}, Logger: slog.New(slog.DiscardHandler),
 		Timeline: func(context.Context, apitypes.TimelineQuery) ([]apitypes.TimelineEvent, []string) { return nil, nil },
+		Sockets:  func() (int, int) { return 3, 5 },
 		Revision: func() uint64 { return 0 },
 		LastLoss: func() (string, time.Time) { return "", time.Time{} },
 	})
@@ -164,6 +165,11 @@ func TestStreamReportsALostNode(t *testing.T) {
 		if event, _ := next(t, messages, &p); event != "snapshot" ||
 			p.Health.Word != apitypes.Healthy || len(p.Members) != 4 || len(p.Partitions) != 9 {
 			t.Fatalf("first message: %s with %+v", event, p)
+		}
+		for _, m := range p.Members {
+			if m.Sockets != 3 || m.Memberships != 5 {
+				t.Errorf("%s has %d sockets with %d memberships, want 3 with 5", m.Name, m.Sockets, m.Memberships)
+			}
 		}
 		time.Sleep(3 * time.Second)
 		for len(messages) > 0 {

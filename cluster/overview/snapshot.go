@@ -87,6 +87,9 @@ type Member struct {
 	FsyncP99Millis float64   `json:"fsync_p99_ms"`
 	// Answers means that the member answers the node that serves the dashboard.
 	Answers bool `json:"answers"`
+	// Sockets counts the node's open WebSockets, and Memberships the actors' members that are connected through them.
+	Sockets     int `json:"sockets"`
+	Memberships int `json:"memberships"`
 }
 
 // Partition is a partition with its replicas.

@@ -24,6 +24,7 @@ export class Cluster {
       name: `n${i + 1}`, node_id: `id-${i + 1}`, zone: "abc"[i % 3], state: "alive", since: iso(this.started - 3_600_000), standing: "",
       api_address: `127.0.0.1:${port + i}`, version: "0.1.0", started: iso(this.started - 3_600_000 - i * 70_000), rtt_ms: 0.3 + i * 0.07,
       masters: 0, copies: 0, arriving: 0, leaving: 0, memory_bytes: 48e6 + i * 3.1e6, fsync_p99_ms: 1.2 + (i % 5) * 0.3, answers: true,
+      sockets: 400 + i, memberships: 700 + i,
     }));
     this.partitions = Array.from({ length: partitions + 1 }, (_, id) => {
       const first = Math.floor(this.draw() * nodes);

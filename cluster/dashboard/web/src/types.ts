@@ -63,6 +63,8 @@ export interface Member {
   arriving?: number;
   leaving?: number;
   memory_bytes?: number;
+  sockets?: number;
+  memberships?: number;
   fsync_p99_ms?: number;
   answers?: boolean;
 }

@@ -41,6 +41,27 @@ test("call actors from the form, whatever their keys", { skip }, async () => {
   await page.close();
 });
 
+test("open WebSockets are counted for each node and in total", { skip }, async () => {
+  const pages = [];
+  for (const node of [0, 1]) {
+    const { page } = await open(browser, nodes.url(node));
+    await page.evaluate(() => {
+      const socket = new WebSocket(`ws://${location.host}/v1/socket`);
+      socket.onopen = () => socket.send(JSON.stringify({ type: "hello", session: crypto.randomUUID() }));
+      globalThis.socket = socket;
+    });
+    pages.push(page);
+  }
+  const [first, second] = pages;
+  const fact = (text) => first.locator(".facts > div").filter({ hasText: text }).waitFor();
+  await fact(/^WebSockets2$/);
+  await first.locator(".shares").getByRole("link", { name: "n2" }).click();
+  await fact(/^WebSockets1$/);
+  await second.close();
+  await fact(/^WebSockets0$/);
+  await first.close();
+});
+
 test("an actor's turns show their changes and earlier states", { skip }, async () => {
   const markup = "<img src=x onerror=alert(1)>";
   const run = (method, request) => nodes.command("call", "room/history", method, JSON.stringify(request), "--addr", nodes.address(0));

@@ -63,7 +63,7 @@ function Actions({ m, all }: { m: Member; all?: boolean }) {
 const measured = (m: Member) => (m.answers === false ? undefined : m);
 
 // A lab does not record these columns.
-const unrecorded = ["Zone", "Round trip", "Disk p99", "Memory", "Version", "Up", "Actions"];
+const unrecorded = ["Zone", "WebSockets", "Memberships", "Round trip", "Disk p99", "Memory", "Version", "Up", "Actions"];
 
 export function Nodes() {
   const most = Math.max(1, ...members.value.map((m) => m.masters));
@@ -94,6 +94,8 @@ export function Nodes() {
               ),
             },
             { title: "Replicas", number: true, minor: true, sort: (m) => m.copies, cell: (m) => number(m.copies) },
+            { title: "WebSockets", number: true, minor: true, sort: (m) => m.sockets ?? 0, cell: (m) => number(measured(m)?.sockets) },
+            { title: "Memberships", number: true, minor: true, sort: (m) => m.memberships ?? 0, cell: (m) => number(measured(m)?.memberships) },
             { title: "Round trip", number: true, minor: true, sort: (m) => m.rtt_ms ?? 0, cell: (m) => (m.node_id === about.value?.node_id ? "–" : millis(measured(m)?.rtt_ms)) },
             { title: "Disk p99", number: true, minor: true, sort: (m) => m.fsync_p99_ms ?? 0, cell: (m) => millis(measured(m)?.fsync_p99_ms) },
             { title: "Memory", number: true, minor: true, sort: (m) => m.memory_bytes ?? 0, cell: (m) => bytes(measured(m)?.memory_bytes) },
@@ -146,6 +148,8 @@ export function NodePage({ name }: { name: string }) {
             <Fact name="Zone">{m.zone || "–"}</Fact>
             <Fact name="Version">{m.version || "–"}</Fact>
             <Fact name="Up">{m.state === "alive" ? <Ago time={m.started} /> : "–"}</Fact>
+            <Fact name="WebSockets">{number(measured(m)?.sockets)}</Fact>
+            <Fact name="Memberships">{number(measured(m)?.memberships)}</Fact>
             <Fact name="Memory">{bytes(measured(m)?.memory_bytes)}</Fact>
             <Fact name="Disk p99">{millis(measured(m)?.fsync_p99_ms)}</Fact>
             <Fact name={`Round trip from ${node.value}`}>{m.node_id === about.value?.node_id ? "–" : millis(measured(m)?.rtt_ms)}</Fact>

@@ -14,6 +14,8 @@ import { NodeState } from "./nodes";
 export const verdictLevel = (verdict?: string): Level =>
   ({ HEALTHY: "ok", DEGRADED: "warn", UNAVAILABLE: "bad", FORMING: "note" } as Record<string, Level>)[verdict ?? ""] ?? "idle";
 
+const total = (figure: "sockets" | "memberships") => members.value.reduce((sum, m) => sum + (m[figure] ?? 0), 0);
+
 function Verdict() {
   const h = health.value;
   if (!h) return null;
@@ -44,34 +46,26 @@ function Verdict() {
         )}
       </div>
       <dl class="facts">
-        {h.failure_tolerance && (
-          <div>
-            <dt>Failure tolerance</dt>
-            <dd>{h.failure_tolerance}</dd>
-          </div>
+        {h.failure_tolerance && <Fact name="Failure tolerance">{h.failure_tolerance}</Fact>}
+        <Fact name="Nodes up">
+          {number(h.nodes_up)} of {number(h.nodes)}
+        </Fact>
+        <Fact name="Moves running">{number(h.moves_running)}</Fact>
+        {total("sockets") > 0 && (
+          <>
+            <Fact name="WebSockets">{number(total("sockets"))}</Fact>
+            <Fact name="Memberships">{number(total("memberships"))}</Fact>
+          </>
         )}
-        <div>
-          <dt>Nodes up</dt>
-          <dd>
-            {number(h.nodes_up)} of {number(h.nodes)}
-          </dd>
-        </div>
-        <div>
-          <dt>Moves running</dt>
-          <dd>{number(h.moves_running)}</dd>
-        </div>
         {!lab.value && (
           <Fact name="Last good backup">
             <a href="/backups">{h.backup?.last_good ? <><Ago time={h.backup.last_good} /> ago</> : h.backup ? "none" : ownerAnswers.value ? "not scheduled" : "unknown"}</a>
           </Fact>
         )}
         {failover.value && (
-          <div>
-            <dt>Last failover</dt>
-            <dd>
-              <a href={lab.value ? "/ring" : "/ring?replay=last"}>{failover.value.done ? interval(failover.value.duration_ms) : "in progress"}</a>
-            </dd>
-          </div>
+          <Fact name="Last failover">
+            <a href={lab.value ? "/ring" : "/ring?replay=last"}>{failover.value.done ? interval(failover.value.duration_ms) : "in progress"}</a>
+          </Fact>
         )}
       </dl>
     </section>
