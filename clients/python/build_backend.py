@@ -18,6 +18,8 @@ Name: ringmaster-client
 Version: {_VERSION}
 Summary: Calls Ringmaster's actors and workflows, follows live queries, and runs tasks.
 Requires-Python: >=3.10
+Provides-Extra: presence
+Requires-Dist: websockets>=10.4; extra == "presence"
 Classifier: License :: OSI Approved :: Apache Software License
 Classifier: Typing :: Typed
 """.encode()

@@ -333,3 +333,10 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(seen.result(TIMEOUT), sorted(set(seen.result())))
         self.assertEqual(len([restart.result() for restart in restarts]), 3)
         self.assertEqual({count.value for count in self.client.read_together([api.counter.get.of(key) for key in keys])}, {per_key})
+
+
+def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, pattern: str | None) -> unittest.TestSuite:
+    """Adds the tests of presence, which import this file."""
+    import presence_test
+
+    return unittest.TestSuite([loader.loadTestsFromModule(presence_test), tests])

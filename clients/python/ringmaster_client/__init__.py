@@ -7,11 +7,12 @@ from ._attempt import Attempt, Canceled, PermanentError
 from ._client import Client, Listed
 from ._error import Outcome, Rejection, RingmasterError
 from ._live import Live
+from ._member import Member, Received
 from ._run import Failure, Run, RunStatus
-from ._tokens import Command, Kind, Query, Read, Signal, Task, Workflow
+from ._tokens import Broadcast, Command, Kind, Presence, Query, Read, Signal, Task, Workflow
 from ._worker import Worker
 
 __all__ = [
-    "Attempt", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Outcome", "PermanentError", "Query", "Read",
-    "Rejection", "RingmasterError", "Run", "RunStatus", "Signal", "Task", "Worker", "Workflow",
+    "Attempt", "Broadcast", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Member", "Outcome", "PermanentError",
+    "Presence", "Query", "Read", "Received", "Rejection", "RingmasterError", "Run", "RunStatus", "Signal", "Task", "Worker", "Workflow",
 ]

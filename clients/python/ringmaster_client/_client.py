@@ -14,8 +14,9 @@ from ._convert import decode, dump, encode, message_json
 from ._credentials import Credentials
 from ._error import RingmasterError, validating
 from ._live import Live
+from ._member import Member
 from ._run import Run
-from ._tokens import Command, Kind, Query, Read, Workflow
+from ._tokens import Command, Kind, Presence, Query, Read, Workflow
 from ._transport import Transport, key_text
 
 Request = TypeVar("Request")
@@ -69,6 +70,13 @@ class Client:
         body = None if request is None else encode(query.types[0], request)
         return Live(self._transport, query.kind, key, query.name, body, functools.partial(decode, query.types[1]), timeout)
 
+    def join(self, presence: Presence[Request], key: str, request: Request | None = None, *, timeout: float | None = None) -> Member:
+        """Joins an actor as a new member, with its own WebSocket. It needs the package websockets.
+
+        timeout limits only the join. If the join takes effect despite an error, its departure follows.
+        """
+        return Member(self._transport, presence.kind, key, encode(presence.types[0], request), timeout)
+
     def workflow(self, workflow: Workflow[Request, Reply], id: str) -> Run[Request, Reply]:
         """Returns a run of a workflow, whether or not it has started."""
         return Run(self._transport, workflow, id)
@@ -100,7 +108,7 @@ class Client:
             query["after"] = page["next"]
 
     def close(self) -> None:
-        """Closes the idle connections, and those of calls in flight when they end. Calls and live queries continue."""
+        """Closes the idle connections, and those of calls in flight when they end. Calls, live queries and memberships continue."""
         for node in self._transport.nodes:
             node.close()
 

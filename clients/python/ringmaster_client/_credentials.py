@@ -40,6 +40,14 @@ class Credentials:
                     self._renew_at = time.time() + _RENEWAL_PAUSE
             return self._text or ""
 
+    def peek(self) -> str:
+        """Returns the token or "", without waiting for a renewal."""
+        return self._text or ""
+
+    def until_renewal(self) -> float:
+        """Returns the seconds until the token is due for renewal; infinity without a token."""
+        return self._renew_at - time.time() if self._text else math.inf
+
     def discard(self, text: str) -> None:
         """Forgets a token that a node has refused."""
         with self._lock.get():

@@ -61,3 +61,11 @@ class Signal(Token, Generic[Request]):
 
 class Task(Token, Generic[Request, Reply, Report]):
     """A task with its request, its result and its reports."""
+
+
+class Presence(Token, Generic[Request]):
+    """A kind whose actors have members, with the request of a join."""
+
+
+class Broadcast(Token, Generic[Request]):
+    """A message to the members of an actor. It is not stored."""

@@ -136,9 +136,14 @@ class Node:
     def bad_response(self, response: http.client.HTTPResponse) -> AttemptFailed:
         """Describes the response of something other than a node. A proxy's error may pass."""
         status = response.status
-        code = "unreachable" if status >= 500 or status in (408, 429) else "bad_response"
+        code = code_of(status)
         message = f"{self.url} answered with status {status}, but not as a node; check the URL and any proxy"
         return AttemptFailed({"code": code, "message": message, "retry_after_ms": 1000 * _retry_after(response)}, in_doubt=True)
+
+
+def code_of(status: int) -> str:
+    """Returns the error code for an unexpected status."""
+    return "unreachable" if status >= 500 or status in (408, 429) else "bad_response"
 
 
 def _is_from_signal_handler(error: Exception) -> bool:
@@ -192,6 +197,10 @@ class Transport:
         self.node = random.choice(self.nodes)
         self.credentials, self._timeout = credentials, timeout
 
+    def time_limit(self, timeout: float | None) -> float:
+        """Returns how long a request is retried."""
+        return min(self._timeout if timeout is None else timeout, _TIMEOUT_MAX)
+
     def request(
         self, path: str, body: bytes | None, timeout: float | None, idempotency_key: str | None = None, max_lag: float | None = None,
         reply: Any = None,
@@ -200,7 +209,7 @@ class Transport:
 
         For the call of an actor, reply is the annotation of its reply.
         """
-        countdown = Countdown(min(self._timeout if timeout is None else timeout, _TIMEOUT_MAX))
+        countdown = Countdown(self.time_limit(timeout))
         headers = {"Idempotency-Key": idempotency_key} if idempotency_key else {}
         if max_lag:
             headers["Read"] = f"stale; max-lag={math.ceil(max_lag * 1000)}ms"
