@@ -16,7 +16,7 @@ import (
 
 var screenshots = flag.String("clients.screenshots", "", "directory for the screenshots of TestWebProject")
 
-// The commands of docs/guides/other-languages.md lead to a live page, which follows changes of the program.
+// The commands of docs/guides/other-languages.md lead to an end user's live page, which follows changes of the program.
 func TestWebProject(t *testing.T) {
 	if !*enabled {
 		t.Skip("needs Node.js, Chromium and npm's registry: make web")
@@ -33,7 +33,8 @@ func TestWebProject(t *testing.T) {
 	created, err := os.ReadFile(types)
 	check(t, err)
 
-	s.serve(t, os.Args[0], "dev", "--watch", "--types", "web/src/api.ts", "--allow-origin", "http://"+page, "--listen", node)
+	s.serve(t, os.Args[0], "dev", "--watch", "--types", "web/src/api.ts", "--access-file", "access.yaml",
+		"--allow-origin", "http://"+page, "--listen", node)
 	s.run(t, "npm", "--prefix", "web", "install", "--no-audit", "--no-fund")
 	s.run(t, "npm", "--prefix", "web", "run", "build")
 	host, port, _ := net.SplitHostPort(page)
@@ -43,7 +44,7 @@ func TestWebProject(t *testing.T) {
 			check(t, sched.Sleep(ctx, 50*time.Millisecond))
 		}
 	}
-	s.run(t, os.Args[0], "kinds", "types", "generated.ts", "--addr", node)
+	s.run(t, os.Args[0], "kinds", "types", "generated.ts", "--addr", node, "--token-file", "admin.token")
 	if generated, err := os.ReadFile(filepath.Join(s.dir, "generated.ts")); err != nil || !bytes.Equal(generated, created) {
 		t.Errorf("the template of api.ts differs from the generated file: %v\n%s", err, generated)
 	}

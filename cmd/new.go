@@ -27,7 +27,7 @@ func newProjectCommand(env *cli.Env) *cobra.Command {
 		Long: `Creates a Go module in the directory NAME: messages with generated code, a
 behavior, a program that runs it, a unit test, a scenario and simulation
 tests. It builds and passes them; adapt it to your needs. --web adds a React
-page whose state is live.`,
+page whose state is live, and a minimal login that issues tickets.`,
 		Example: "  ringmaster new shop --web\n  ringmaster new shop --kind basket --module example.com/me/shop",
 		Args:    cli.Between(1, 1, "one project name"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -64,6 +64,11 @@ func writeProject(ctx context.Context, env *cli.Env, p *scaffold.Project) error 
 	if err := scaffold.Write(p.Name, files); err != nil {
 		return err
 	}
+	if p.Web {
+		if err := writeProjectAccess(p.Name); err != nil {
+			return err
+		}
+	}
 	if p.Library.Dir == "" {
 		if err := tidy(ctx, p.Name); err != nil {
 			return exit.Errorf(exit.Failed, "%s was created, but does not build yet: %w\nFix that, and run 'go mod tidy' in %[1]s. "+
@@ -83,8 +88,9 @@ func printSteps(env *cli.Env, p *scaffold.Project, files int) {
 	first := []string{"go test ./...", "go run . dev --watch"}
 	then := fmt.Sprintf(`go run . call %s/one Add '{"delta":1}'`, p.Kind)
 	if p.Web {
-		first = []string{"go run . dev --watch --types web/src/api.ts --allow-origin http://localhost:5173"}
-		then = "npm --prefix web install\n  npm --prefix web run dev\n\nOpen http://localhost:5173."
+		first = []string{"go run . dev --watch --types web/src/api.ts --access-file access.yaml --allow-origin http://localhost:5173"}
+		then = "npm --prefix web install\n  npm --prefix web run dev\n\nOpen http://localhost:5173. " +
+			"Commands and the dashboard need the token in admin.token."
 	}
 	for _, s := range first {
 		fmt.Fprintf(out, "  %s\n", s)

@@ -18,6 +18,9 @@ async function openPage(colorScheme, width) {
   page.setDefaultTimeout(240_000);
   page.on("pageerror", assert.fail);
   await page.goto(pageURL);
+  await page.getByLabel("Name").fill("alice");
+  if (screenshots) await page.screenshot({ path: `${screenshots}/web-login-${colorScheme}.png` });
+  await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByText("Live.").waitFor();
   return page;
 }
@@ -29,6 +32,17 @@ try {
   // The tally may close at any time, so either number shows the command.
   await second.getByText(/^1$|Closed so far: 1/).waitFor();
   if (screenshots) await Promise.all([first, second].map((page, i) => page.screenshot({ path: `${screenshots}/web-${i}.png` })));
+
+  const refusal = await first.evaluate(async (module) => {
+    const { client } = await import(module);
+    const call = client.actor("my-shop", "bob").call("Add", { delta: 1 });
+    return call.catch((/** @type {{ code: string }} */ error) => error.code);
+  }, "/src/client.ts");
+  assert.equal(refusal, "forbidden");
+  const nameless = await fetch(`${pageURL}/ticket`, { method: "POST" });
+  assert.equal(nameless.status, 401);
+  const secret = await fetch(`${pageURL}/@fs${process.cwd()}/login.token`);
+  assert.equal(secret.status, 403);
 
   edit("my-shop.proto", "message Count {", "message Count {\n  string note = 3;");
   edit("behavior.go", "Closed: t.Closed}", 'Closed: t.Closed, Note: "reloaded"}');

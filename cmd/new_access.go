@@ -1,0 +1,34 @@
+package cmd
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+)
+
+// writeProjectAccess creates the access file of a project with a page, and tokens for its login and its developer.
+// The project's README has the equivalent commands.
+func writeProjectAccess(dir string) error {
+	file := filepath.Join(dir, "access.yaml")
+	if err := access.Create(file); err != nil {
+		return err
+	}
+	for _, holder := range []struct {
+		name, role string
+		tickets    bool
+	}{{"login", access.RoleCaller, true}, {"admin", access.RoleAdmin, false}} {
+		secret, hash := access.NewToken()
+		token := access.Token{Name: holder.name, Hash: hash, Grant: access.Grant{Roles: access.RoleList{holder.role}}}
+		if holder.tickets {
+			token.TicketKey = access.TicketKeyOf(secret)
+		}
+		if err := access.AddToken(file, token); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, holder.name+".token"), []byte(secret+"\n"), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
