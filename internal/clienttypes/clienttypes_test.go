@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -13,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/chat/conversation"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/examples/cursors/board"
 	"github.com/ringmaster/ringmaster/examples/shop"
 )
 
@@ -36,6 +38,7 @@ func generate(t *testing.T, file string, behaviors ...*actors.Behavior) []byte {
 func TestExamplesAreUpToDate(t *testing.T) {
 	for name, behaviors := range map[string][]*actors.Behavior{
 		"chat/web/static/api.js": conversation.Behaviors(nil),
+		"cursors/static/api.js":  {board.Behavior()},
 		"shop/python/api.py":     {shop.Cart(), shop.Product()},
 		"shop/typescript/api.ts": {shop.Product(), shop.Cart()},
 	} {
@@ -80,6 +83,28 @@ func TestNamesThatALanguageReserves(t *testing.T) {
 			if !strings.Contains(source, want) {
 				t.Errorf("%s lacks %q:\n%s", file, want, source)
 			}
+		}
+	}
+}
+
+func TestJoinsBroadcastsAndEvents(t *testing.T) {
+	type number = *wrapperspb.Int64Value
+	join := actors.NewCommand[number, *actors.Rights]("room", "Enter")
+	leave := actors.NewCommand[*actors.Departure, number]("room", "Exit")
+	room := actors.Define("room", actors.Presence(join, leave, time.Second),
+		actors.NewBroadcast[number]("room", "Cursor"), actors.PublicEvent[*wrapperspb.BytesValue](),
+		actors.On(join, func(*actors.Tx[number], number) (*actors.Rights, error) { return nil, nil }),
+		actors.On(leave, func(*actors.Tx[number], *actors.Departure) (number, error) { return nil, nil }),
+	)
+	for want, file := range map[string]string{
+		`join: "int64"`:    "api.ts",
+		"Cursor: [bigint]": "api.ts",
+		`"google.protobuf.BytesValue": [Uint8Array]`: "api.ts",
+		`presence = _rm.Presence[int]("room")`:       "api.py",
+		`cursor_broadcast = _rm.Broadcast[int](`:     "api.py",
+	} {
+		if source := string(generate(t, file, room)); !strings.Contains(source, want) {
+			t.Errorf("%s lacks %q:\n%s", file, want, source)
 		}
 	}
 }

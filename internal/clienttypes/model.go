@@ -53,8 +53,8 @@ func newModel(behaviors []*actors.Behavior) *model {
 		}
 		k := kindOf(b)
 		m.kinds = append(m.kinds, k)
-		own := method{request: k.input, reply: k.result, report: k.state}
-		for _, method := range slices.Concat([]method{own, {request: k.join}}, k.commands, k.queries, k.signals, k.tasks, k.broadcasts, k.events) {
+		own := []method{{request: k.input, reply: k.result, report: k.state}, {request: k.join}}
+		for _, method := range slices.Concat(own, k.commands, k.queries, k.signals, k.tasks, k.broadcasts, k.events) {
 			for _, md := range method.messages() {
 				collect(md, found)
 			}

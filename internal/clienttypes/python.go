@@ -160,8 +160,7 @@ func (p *python) writeKind(class string, k kind) {
 	}
 	add := func(class, suffix string, methods []method) {
 		for _, m := range methods {
-			short := protoreflect.FullName(m.name).Name() // an event's name has a package
-			t := token{p.scope.add(snake(string(short)) + suffix), class, m.name, m.messages()}
+			t := token{p.scope.add(snake(m.name) + suffix), class, m.name, m.messages()}
 			if class == "Task" && m.report == nil {
 				t.messages = append(t.messages, nil)
 			}
@@ -176,7 +175,6 @@ func (p *python) writeKind(class string, k kind) {
 		tokens = append(tokens, token{p.scope.add("presence"), "Presence", "", []message{k.join}})
 	}
 	add("Broadcast", "_broadcast", k.broadcasts)
-	add("Event", "_event", k.events)
 	fmt.Fprintf(&p.out, "\n\nclass %s:\n", class)
 	for _, t := range tokens {
 		var types []string
