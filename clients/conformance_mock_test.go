@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,16 +68,21 @@ func (r response) write(w http.ResponseWriter) {
 	case "ok":
 		io.WriteString(w, "{}")
 	default:
-		json.NewEncoder(w).Encode(&apitypes.Problem{
-			Code: r.Code, Message: "no", Explain: "RM-0000", Committed: r.Committed, RetryAfterMillis: r.Wait.Milliseconds(),
-		})
+		json.NewEncoder(w).Encode(r.problem())
 	}
 }
 
-// mock is a node that gives prepared responses to the attempts of a command, over HTTP or a link.
+func (r response) problem() *apitypes.Problem {
+	return &apitypes.Problem{
+		Code: r.Code, Message: "no", Explain: "RM-0000", Committed: r.Committed, RetryAfterMillis: r.Wait.Milliseconds(),
+	}
+}
+
+// mock is a node that gives prepared responses to the attempts of a command, over HTTP, a socket or a link.
 type mock struct {
 	*httptest.Server
-	responses []response
+	responses     []response
+	acceptsSocket atomic.Bool
 
 	mu sync.Mutex
 	// keys and times have the request ID and the arrival of each attempt.
@@ -122,6 +128,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path == wire.LinkPath:
 		m.serveLink(w)
+	case r.URL.Path == apitypes.SocketPath:
+		m.serveSocket(w, r)
 	case r.Method == http.MethodOptions || strings.HasSuffix(r.URL.Path, "/Get"):
 		response{Status: http.StatusOK, Code: "ok"}.write(w)
 	case strings.HasPrefix(r.URL.Path, "/v1/outcome/"):

@@ -97,6 +97,11 @@ func (s *stage) testConformance(t *testing.T) {
 			t.Run("shutdowns", s.testShutdowns)
 		})
 	}
+	t.Run("TypeScript "+socketRole, func(t *testing.T) { // the browser's shutdowns use a socket too
+		s := &suite{s, all, driver{"TypeScript", socketRole, node}, c}
+		t.Run("outcomes", s.testOutcomes)
+		t.Run("requests", s.testRequests)
+	})
 	t.Run("gateways", (&suite{stage: s, cases: all, client: c}).testGateways)
 	for _, d := range []driver{
 		{"Go", "function", nil},
@@ -132,12 +137,13 @@ func (s *suite) makeCalls(t *testing.T, calls []call) (results []result) {
 
 func (s *suite) testOutcomes(t *testing.T) {
 	tests := slices.DeleteFunc(slices.Clone(s.Outcomes), func(c outcomeCase) bool {
-		return s.language == "Go" && slices.ContainsFunc(c.Responses, response.needsHTTP)
+		return (s.language == "Go" || s.role == socketRole) && slices.ContainsFunc(c.Responses, response.needsHTTP)
 	})
 	var mocks []*mock
 	var calls []call
 	for _, test := range tests {
 		m := newMock(t, test.Responses)
+		m.acceptsSocket.Store(s.role == socketRole)
 		mocks = append(mocks, m)
 		calls = append(calls, call{URL: m.URL, Key: "a", Value: anyValue})
 	}

@@ -62,7 +62,7 @@ func TestPackages(t *testing.T) {
 		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py", "forking_worker.py",
 			"conformance/driver.py")
 	})
-	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
+	s.run(t, tool(t, "esbuild"), "client.test.ts", "socket.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
 		"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")
 	s.run(t, tool(t, "esbuild"), "page.tsx", "react19=guide.tsx", "calls=conformance/calls.ts",
 		"--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
@@ -72,6 +72,7 @@ func TestPackages(t *testing.T) {
 	t.Run("conformance", s.testConformance)
 	t.Run("CommonJS", func(t *testing.T) { s.run(t, "node", "commonjs.cjs") })
 	t.Run("Node.js", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/client.test.js")) })
+	t.Run("Node.js socket", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/socket.test.js")) })
 	t.Run("Python", func(t *testing.T) { s.run(t, python, "-W", "error", "-m", "unittest", "-v", "client_test") })
 	t.Run("Chromium", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/browser.test.js")) })
 	t.Run("Node.js worker", func(t *testing.T) { s.testWorker(t, "NODE", s.nodes.SpareAddr(0), "node", "out/worker.js") })

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { connect } from "@ringmaster/client";
 import { chromium, type Page, type Request } from "playwright-core";
+import { WebSocket } from "ws";
 import { api } from "./api.js";
 
 const { NODES = "", CONTROL = "", TOKEN = "", CHROMIUM = "", COMMANDS } = process.env;
@@ -26,44 +27,51 @@ async function newPage(t: TestContext): Promise<Page> {
 
 const pageURL = `${CONTROL}/page.html?${nodes.map((node) => `node=${node}`).join("&")}`;
 
-test("a page with 50 hooks makes calls, and recovers", async (t) => {
-  const page = await newPage(t);
+test("pages with 50 hooks make calls and recover, with and without a socket", async (t) => {
+  const pages = [await newPage(t), await newPage(t)];
+  const [plain, withSocket] = pages;
+  await plain.addInitScript("delete globalThis.WebSocket");
   const streams: Request[] = [];
-  page.on("request", (request) => request.url().endsWith("/v1/live") && streams.push(request));
-  const shows = (id: string, text: string) => page.locator(`[id="${id}"]`, { hasText: new RegExp(`^${text}$`) }).waitFor();
+  plain.on("request", (request) => request.url().endsWith("/v1/live") && streams.push(request));
+  const usesSocket = new Promise<void>((resolve) =>
+    withSocket.on("websocket", (socket) => socket.on("framereceived", ({ payload }) => payload.includes('"type":"value"') && resolve())),
+  );
+  const each = (step: (page: Page) => Promise<unknown>) => Promise.all(pages.map(step));
+  const shows = (id: string, text: string) => each((page) => page.locator(`[id="${id}"]`, { hasText: new RegExp(`^${text}$`) }).waitFor());
   const connected = (count: number) =>
-    page.waitForFunction((count) => document.querySelectorAll("[data-connected=true]").length === count, count);
+    each((page) => page.waitForFunction((count) => document.querySelectorAll("[data-connected=true]").length === count, count));
 
-  await page.goto(pageURL);
+  await each((page) => page.goto(pageURL));
   await connected(50);
+  await usesSocket;
   assert.equal(streams[0].postDataJSON().calls.length, 50, "one stream has all queries, although React mounts them twice");
-  await page.locator('[id="bob/7"]').click();
-  await shows("bob/7", "1");
+  await each((page) => page.locator('[id="bob/7"]').click());
+  await shows("bob/7", "2");
 
   // While the backend is down, the ticket expires.
-  await page.route("**/ticket/**", (route) => route.abort());
+  await each((page) => page.route("**/ticket/**", (route) => route.abort()));
   await connected(0);
   await admin.actor("counter", "bob/8").call("Add", { delta: 8 });
-  await page.unrouteAll();
+  await each((page) => page.unrouteAll());
   await shows("bob/8", "8");
   await connected(50);
 
   const restart = fetch(`${CONTROL}/restart/012`);
   await connected(0);
-  await page.locator('[id="bob/7"]').click();
+  await each((page) => page.locator('[id="bob/7"]').click());
   await restart;
-  await shows("bob/7", "2");
+  await shows("bob/7", "4");
   await connected(50);
 
-  await page.locator("input").fill("eve/1");
+  await each((page) => page.locator("input").fill("eve/1"));
   await shows("eve/1", "forbidden");
   await admin.actor("counter", "bob/49").call("Add", { delta: 2n ** 62n + 1n });
   await shows("bob/49", `${2n ** 62n + 1n}`);
-  await page.waitForRequest((request) => request.url().endsWith("/v1/live") && !request.postData()?.includes('"bob/0"'));
+  await plain.waitForRequest((request) => request.url().endsWith("/v1/live") && !request.postData()?.includes('"bob/0"'));
 });
 
 for (const major of [18, 19]) {
-  test(`the guide's component works with React ${major}`, async (t) => {
+  test(`the guide's components work with React ${major}`, async (t) => {
     const page = await newPage(t);
     await page.goto(CONTROL);
     const values = JSON.stringify([nodes, TOKEN, timeout]);
@@ -71,6 +79,16 @@ for (const major of [18, 19]) {
     assert.equal(Number.parseInt(version, 10), major);
     await page.getByRole("button", { name: "0" }).click();
     await page.getByRole("button", { name: "1" }).waitFor();
+
+    const room = connect(api, { nodes, token: TOKEN, timeout, WebSocket }).actor("room", `react/${version}`);
+    await room.call("Say", { text: "an event" });
+    await page.getByText("an event").waitFor();
+    t.after(room.presence().join());
+    const repetition = setInterval(() => room.presence().broadcast("Cursor", { text: "hi" }), 100); // a broadcast may be lost
+    t.after(() => clearInterval(repetition));
+    await page.getByText("admin types hi").waitFor();
+    await page.getByRole("textbox", { disabled: false }).waitFor();
+    assert.doesNotMatch(await room.call("Log"), /CLOSED/, "the page has not left, although React mounts it twice");
   });
 }
 

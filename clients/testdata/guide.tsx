@@ -1,9 +1,10 @@
-// The component of docs/guides/other-languages.md. It is built with each version of React that the package allows.
+// The components of docs/guides/other-languages.md. They are built with each version of React that the package allows.
 import { connect } from "@ringmaster/client";
 import { useLive } from "@ringmaster/client/react";
 import { StrictMode, version } from "react";
 import { createRoot } from "react-dom/client";
 import { api } from "./api.js";
+import { Room } from "./room.js";
 
 export function show(nodes: string[], token: string, timeout: number): string {
   const client = connect(api, { nodes, token, timeout });
@@ -19,6 +20,7 @@ export function show(nodes: string[], token: string, timeout: number): string {
   createRoot(document.body.appendChild(document.createElement("div"))).render(
     <StrictMode>
       <App />
+      <Room client={client} name={`react/${version}`} />
     </StrictMode>,
   );
   return version;

@@ -1,5 +1,5 @@
 // The values of cases.yaml, and the client's part of the driver, for Node.js and browsers.
-import { connect, type RingmasterError } from "@ringmaster/client";
+import { connect, type Options, type Presence, type RingmasterError } from "@ringmaster/client";
 import { api } from "../api.js";
 
 const { buffer } = Uint8Array.of(0, 255, 62);
@@ -81,13 +81,23 @@ async function makeLoad(control: string, { prefix, callers, ...options }: Load) 
   return results;
 }
 
-async function makeCalls(calls: Call[]) {
+/** Waits for a membership, which keeps the socket open. It returns the function that leaves. */
+function join(presence: Presence): Promise<() => void> {
+  return new Promise((resolve) => {
+    const leave = presence.join(({ connected }) => connected && resolve(leave));
+  });
+}
+
+export async function makeCalls(calls: Call[], WebSocket?: Options["WebSocket"]) {
   const results = [];
   for (const { url, token, key, value } of calls) {
     if (!values[value]) throw new Error(`the driver lacks the value ${value}`);
-    const actor = connect(api, { nodes: [url], token, timeout: 120_000 }).actor("store", key);
+    const client = connect(api, { nodes: [url], token, timeout: 120_000, WebSocket });
+    const actor = client.actor("store", key);
     await actor.call("Get"); // the command reuses this connection
+    const leave = WebSocket ? await join(client.actor("room", key).presence()) : undefined;
     results.push(await resultOf(actor.call("Set", values[value])));
+    leave?.();
   }
   return results;
 }

@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { PermanentError, type Task, worker } from "@ringmaster/client/worker";
+import { WebSocket } from "ws";
 import { api } from "../api.js";
-import { drive, values } from "./calls.js";
+import { drive, makeCalls, values } from "./calls.js";
 
 const { CONTROL = "", CHROMIUM, WORKER_SECRET } = process.env;
 const [role, argument] = process.argv.slice(2);
@@ -51,5 +52,6 @@ async function callInBrowser(): Promise<unknown> {
 }
 
 if (role === "client") console.log(JSON.stringify(await drive(CONTROL, JSON.parse(argument))));
+else if (role === "socket client") console.log(JSON.stringify(await makeCalls(JSON.parse(argument).calls, WebSocket)));
 else if (role === "browser") console.log(JSON.stringify(await callInBrowser()));
 else serve();

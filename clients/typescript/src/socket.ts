@@ -111,6 +111,7 @@ export class Socket {
   }
 
   add(subscription: Subscription): void {
+    if (!this.#subscriptions.size) this.#failures = Math.min(this.#failures, 2); // an old outage must not count as lasting
     this.#subscriptions.add(subscription);
     if (this.hello) this.#request(subscription);
     else subscription.lost(this.#problem, this.#class ? this.#failures : Infinity);

@@ -75,6 +75,8 @@ class Socket {
         return true;
     }
     add(subscription) {
+        if (!this.#subscriptions.size)
+            this.#failures = Math.min(this.#failures, 2); // an old outage must not count as lasting
         this.#subscriptions.add(subscription);
         if (this.hello)
             this.#request(subscription);
