@@ -3,16 +3,11 @@ package api_test
 import (
 	"context"
 	"flag"
-	"fmt"
 	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -22,75 +17,24 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/internal/dev/testnginx"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 var nginx = flag.String("nginx", "", "the program nginx; 'make nginx' sets it")
 
-// nginxConfig has the settings of docs/guides/clients.md. Its arguments are a directory and a node's address.
-const nginxConfig = `
-daemon off; master_process off; pid nginx.pid;
-events {}
-http {
-    access_log off;
-    client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-    upstream ringmaster {
-        server %[2]s;
-        keepalive 64;
-    }
-    server {
-        listen unix:%[1]s/grpc http2;
-        client_max_body_size 0;
-        keepalive_requests 1000000000;
-        location / { grpc_pass grpc://ringmaster; grpc_read_timeout 1h; }
-    }
-    server {
-        listen unix:%[1]s/http;
-        location /rm/ {
-            rewrite ^ $request_uri;
-            rewrite ^/rm(/[^?]*) $1 break;
-            proxy_pass http://%[2]s$uri$is_args$args;
-            proxy_http_version 1.1;
-            proxy_set_header Host $http_host;
-            proxy_set_header X-Forwarded-Prefix /rm;
-        }
-    }
-}`
-
 // startNginx returns the directory with the sockets of a proxy for a node. The proxy must log no error.
 func startNginx(t *testing.T, node string) string {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), fmt.Appendf(nil, nginxConfig, dir, node), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var output strings.Builder
-	proxy := exec.Command(*nginx, "-p", dir, "-c", "nginx.conf", "-e", "stderr", "-g", "error_log stderr error;")
-	proxy.Stdout, proxy.Stderr = &output, &output
-	if err := proxy.Start(); err != nil {
-		t.Fatal(err)
-	}
-	running, ended := context.WithCancel(context.Background())
-	go func() {
-		proxy.Wait()
-		ended()
-	}()
+	stop := testnginx.Start(t, *nginx, testnginx.Addrs{
+		HTTP: "unix:" + dir + "/http", GRPC: "unix:" + dir + "/grpc", Pages: node, Nodes: []string{node, node, node},
+	})
 	t.Cleanup(func() {
-		proxy.Process.Kill()
-		<-running.Done()
-		if output.Len() > 0 {
-			t.Errorf("nginx reports:\n%.4000s", &output)
+		if log := stop(); log != "" {
+			t.Errorf("nginx reports:\n%.4000s", log)
 		}
 	})
-	for {
-		if conn, err := net.Dial("unix", filepath.Join(dir, "http")); err == nil {
-			conn.Close()
-			return dir
-		}
-		if sched.Sleep(running, 10*time.Millisecond) != nil {
-			t.Fatal("nginx has ended")
-		}
-	}
+	return dir
 }
 
 func TestBehindNginx(t *testing.T) {

@@ -1,0 +1,93 @@
+// Package testnginx runs nginx with the configuration in docs/guides/clients.md, for tests two folders below the root.
+package testnginx
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
+)
+
+// Addrs replace the addresses in the guide.
+type Addrs struct {
+	// HTTP and GRPC are where nginx listens: HOST:PORT, or unix:PATH.
+	HTTP, GRPC string
+	// Pages gets the requests outside /rm/.
+	Pages string
+	// Nodes has three addresses.
+	Nodes []string
+}
+
+const mainConfig = `
+daemon off; master_process off; pid nginx.pid; error_log stderr error;
+events {}
+http {
+    access_log off;
+    client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
+    %s
+}`
+
+var configBlock = regexp.MustCompile("(?s)```nginx\n(.*?)```")
+
+// Start returns when nginx listens. The test must call stop, which returns the errors that nginx has logged.
+func Start(t *testing.T, program string, addrs Addrs) (stop func() string) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), config(t, addrs), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	running, ended := context.WithCancel(context.Background())
+	var output strings.Builder
+	proxy := exec.CommandContext(running, program, "-p", dir, "-c", "nginx.conf", "-e", "stderr")
+	proxy.Stdout, proxy.Stderr = &output, &output
+	if err := proxy.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		_ = proxy.Wait() // its output says more
+		ended()
+	}()
+	for !listens(running, addrs.HTTP) || !listens(running, addrs.GRPC) {
+		if sched.Sleep(running, 10*time.Millisecond) != nil {
+			t.Fatalf("nginx has ended:\n%s", &output)
+		}
+	}
+	return func() string {
+		_ = proxy.Process.Kill() // it may have ended
+		<-running.Done()
+		return output.String()
+	}
+}
+
+func config(t *testing.T, addrs Addrs) []byte {
+	guide, err := os.ReadFile("../../docs/guides/clients.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	replacer := strings.NewReplacer(
+		"listen 8080", "listen "+addrs.HTTP, "listen 8420", "listen "+addrs.GRPC, "127.0.0.1:3000", addrs.Pages,
+		"127.0.0.1:7420", addrs.Nodes[0], "127.0.0.1:7430", addrs.Nodes[1], "127.0.0.1:7440", addrs.Nodes[2],
+	)
+	var servers strings.Builder
+	for _, block := range configBlock.FindAllStringSubmatch(string(guide), -1) {
+		servers.WriteString(replacer.Replace(block[1]))
+	}
+	return fmt.Appendf(nil, mainConfig, &servers)
+}
+
+func listens(ctx context.Context, addr string) bool {
+	network := "tcp"
+	if path, ok := strings.CutPrefix(addr, "unix:"); ok {
+		network, addr = "unix", path
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+	return err == nil && conn.Close() == nil
+}
