@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/examples/chat/model"
 	"github.com/ringmaster/ringmaster/examples/chat/web"
+	"github.com/ringmaster/ringmaster/examples/webdemo"
 	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
@@ -59,7 +60,7 @@ func TestBrowser(t *testing.T) {
 	t.Cleanup(control.Close)
 	t.Cleanup(page.Close)
 	accessFile := filepath.Join(t.TempDir(), "access.yaml")
-	token, err := createAccessFile(accessFile)
+	token, err := webdemo.CreateAccessFile(accessFile, demo.Kinds...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,32 +12,33 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/chat/conversation"
 	"github.com/ringmaster/ringmaster/examples/chat/model"
 	"github.com/ringmaster/ringmaster/examples/chat/web"
+	"github.com/ringmaster/ringmaster/examples/webdemo"
 )
 
 // defaultAddr is the address of the backend and the mock model.
 const defaultAddr = "127.0.0.1:7450"
 
+var demo = webdemo.Demo{
+	Addr: defaultAddr, Kinds: []string{conversation.Kind, conversation.InboxKind}, Behaviors: behaviors, Handler: handler,
+}
+
 func main() {
 	args := os.Args[1:]
 	switch {
 	case len(args) == 0 || strings.HasPrefix(args[0], "-"):
-		run(demo, args)
+		webdemo.Main(demo.Run, args)
 	case args[0] == "web":
-		run(backend, args[1:])
+		webdemo.Main(backend, args[1:])
 	default:
 		cmd.Main(behaviors(defaultAddr)...)
 	}
@@ -50,17 +51,6 @@ func behaviors(mockAddr string) []*actors.Behavior {
 		Name: os.Getenv("CHAT_MODEL"),
 		Key:  os.Getenv("CHAT_MODEL_KEY"),
 	}.Stream)
-}
-
-// run runs a command until Ctrl-C.
-func run(command func(ctx context.Context, args []string) error, args []string) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := command(ctx, args)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "chat:", err)
-		os.Exit(1)
-	}
 }
 
 // backend serves the page for nodes that run elsewhere.
@@ -80,19 +70,13 @@ func backend(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return serve(ctx, listener, strings.TrimSpace(string(token)), strings.Split(*nodes, ","))
+	return webdemo.Serve(ctx, listener, handler(strings.TrimSpace(string(token)), strings.Split(*nodes, ",")))
 }
 
-// serve runs the backend and the mock model until the context ends.
-func serve(ctx context.Context, listener net.Listener, token string, nodes []string) error {
+// handler serves the backend and the mock model.
+func handler(token string, nodes []string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", web.Handler(token, nodes))
 	mux.Handle("POST /mock/chat/completions", &model.Mock{})
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
-	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	fmt.Printf("Open http://%s in a browser. Ctrl-C stops the chat.\n", listener.Addr())
-	if err := server.Serve(listener); ctx.Err() == nil {
-		return err
-	}
-	return nil
+	return mux
 }

@@ -705,6 +705,97 @@ func (x *ListReply) GetEntries() []*Entry {
 	return nil
 }
 
+// WindowsReply counts the tabs and devices in which a user has the chat open.
+type WindowsReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WindowsReply) Reset() {
+	*x = WindowsReply{}
+	mi := &file_chat_chat_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WindowsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WindowsReply) ProtoMessage() {}
+
+func (x *WindowsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_chat_chat_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WindowsReply.ProtoReflect.Descriptor instead.
+func (*WindowsReply) Descriptor() ([]byte, []int) {
+	return file_chat_chat_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *WindowsReply) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+// Typing tells a user's other windows that a question is being typed.
+type Typing struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the conversation, as in Entry.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Typing) Reset() {
+	*x = Typing{}
+	mi := &file_chat_chat_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Typing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Typing) ProtoMessage() {}
+
+func (x *Typing) ProtoReflect() protoreflect.Message {
+	mi := &file_chat_chat_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Typing.ProtoReflect.Descriptor instead.
+func (*Typing) Descriptor() ([]byte, []int) {
+	return file_chat_chat_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Typing) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 // Empty is a request or reply without data.
 type Empty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -714,7 +805,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_chat_chat_proto_msgTypes[12]
+	mi := &file_chat_chat_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +817,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_chat_chat_proto_msgTypes[12]
+	mi := &file_chat_chat_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +830,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_chat_chat_proto_rawDescGZIP(), []int{12}
+	return file_chat_chat_proto_rawDescGZIP(), []int{14}
 }
 
 var File_chat_chat_proto protoreflect.FileDescriptor
@@ -780,7 +871,11 @@ const file_chat_chat_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\"2\n" +
 	"\tListReply\x12%\n" +
-	"\aentries\x18\x01 \x03(\v2\v.chat.EntryR\aentries\"\a\n" +
+	"\aentries\x18\x01 \x03(\v2\v.chat.EntryR\aentries\"$\n" +
+	"\fWindowsReply\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\rR\x05count\"\x18\n" +
+	"\x06Typing\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\a\n" +
 	"\x05Empty*\x87\x01\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -803,7 +898,7 @@ func file_chat_chat_proto_rawDescGZIP() []byte {
 }
 
 var file_chat_chat_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_chat_chat_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_chat_chat_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_chat_chat_proto_goTypes = []any{
 	(Status)(0),          // 0: chat.Status
 	(*Conversation)(nil), // 1: chat.Conversation
@@ -818,7 +913,9 @@ var file_chat_chat_proto_goTypes = []any{
 	(*Inbox)(nil),        // 10: chat.Inbox
 	(*Entry)(nil),        // 11: chat.Entry
 	(*ListReply)(nil),    // 12: chat.ListReply
-	(*Empty)(nil),        // 13: chat.Empty
+	(*WindowsReply)(nil), // 13: chat.WindowsReply
+	(*Typing)(nil),       // 14: chat.Typing
+	(*Empty)(nil),        // 15: chat.Empty
 }
 var file_chat_chat_proto_depIdxs = []int32{
 	0,  // 0: chat.Exchange.status:type_name -> chat.Status
@@ -843,7 +940,7 @@ func file_chat_chat_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_chat_chat_proto_rawDesc), len(file_chat_chat_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

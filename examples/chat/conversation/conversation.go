@@ -5,6 +5,7 @@ package conversation
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	pb "github.com/ringmaster/ringmaster/examples/chat/chatpb"
@@ -49,7 +50,10 @@ func Behaviors(model Model) []*actors.Behavior {
 			actors.On(Ask, ask), actors.On(Stop, stop), actors.On(Retry, retry), actors.Read(Read, read),
 			actors.DoWith(answerTask, answerPolicy, model.answer),
 			actors.On(progressed, onProgress), actors.On(completed, onResult), actors.On(failed, onFailure)),
-		actors.Define(InboxKind, actors.On(addEntry, add), actors.Read(List, list)),
+		actors.Define(InboxKind,
+			actors.On(addEntry, add), actors.Read(List, list),
+			actors.Presence(Open, closed, 10*time.Second), Typing,
+			actors.On(Open, open), actors.On(closed, onClose), actors.Read(Windows, windows)),
 	}
 }
 

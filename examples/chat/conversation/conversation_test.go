@@ -228,3 +228,18 @@ func TestInboxListsOwnConversations(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestWindowsSeeEachOther(t *testing.T) {
+	c := newChat(t)
+	inbox := actors.ActorID{Kind: conversation.InboxKind, Key: "ann"}
+	laptop, _ := c.Join(inbox, actors.Caller{Name: "ann"}, nil)
+	phone, _ := c.Join(inbox, actors.Caller{Name: "ann"}, nil)
+	c.must(nil, phone.Broadcast("Typing", &pb.Typing{Id: "1"}))
+	if heard := laptop.Heard(); len(heard) != 1 || heard[0].Member != phone.ID() {
+		t.Errorf("the laptop heard %v", heard)
+	}
+	phone.Leave()
+	if got, err := conversation.Windows.Call(t.Context(), c, "ann", nil); got.GetCount() != 1 {
+		t.Errorf("got %v, %v; want one window", got, err)
+	}
+}

@@ -1,36 +1,18 @@
 // Uses the chat in Chromium. TestBrowser runs it: node browser.js CHROMIUM PAGE CONTROL [SCREENSHOTS]
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import axe from "axe-core";
-import { chromium } from "playwright-core";
+import { control, inspect, launch, pageURL, patience, step, until } from "./harness.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
-const [executablePath, pageURL, controlURL, screenshots] = process.argv.slice(2);
-/** Limits each wait, and is long enough for an overloaded machine. */
-const patience = 120_000;
 const all = 1000;
-
-/** Calls a route of TestBrowser. @param {string} route @param {string | number} arg */
-async function control(route, arg = "") {
-  const response = await fetch(`${controlURL}/${route}?arg=${encodeURIComponent(arg)}`, { signal: AbortSignal.timeout(patience) });
-  assert(response.ok, route);
-  return response.text();
-}
-
-/** @template T @param {string} name @param {() => Promise<T>} body */
-async function step(name, body) {
-  const started = Date.now();
-  const result = await body();
-  console.log(`ok: ${name} (${Date.now() - started} ms)`);
-  return result;
-}
 
 /** @param {string} user */
 async function signIn(user) {
-  const page = await browser.newPage({ viewport: { width: 1080, height: 660 } });
-  page.setDefaultTimeout(patience);
+  const context = await browser.newContext({ viewport: { width: 1080, height: 660 } });
+  context.setDefaultTimeout(patience);
+  const page = await context.newPage();
   page.on("pageerror", (error) => pageErrors.push(error));
+  page.on("websocket", (socket) => socket.on("framesent", ({ payload }) => sent.push(JSON.parse(String(payload)))));
   await page.clock.install();
   await page.goto(pageURL);
   await page.getByLabel("Name").fill(user);
@@ -83,31 +65,13 @@ function call(ticket, { kind, key }, method, request) {
   return fetch(url, { method: request ? "POST" : "GET", headers: { Authorization: `Bearer ${ticket}` }, body: JSON.stringify(request) });
 }
 
-/** Checks accessibility and width, in both color schemes. @param {Page} page @param {string} name */
-async function inspect(page, name) {
-  await page.evaluate(axe.source);
-  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
-    await page.emulateMedia({ colorScheme });
-    /** @type {axe.AxeResults} */
-    const { violations } = await page.evaluate(colorScheme === "dark" ? "axe.run({runOnly: ['color-contrast']})" : "axe.run()");
-    assert.deepEqual(violations.map((v) => `${name}, ${colorScheme}: ${v.help}: ${v.nodes.map((n) => n.target)}`), []);
-    if (screenshots) await screenshot(page, `${screenshots}/${name}-${colorScheme}.webp`);
-  }
-  assert(await page.evaluate(() => [...document.querySelectorAll("html, #scroller")].every((e) => e.scrollWidth <= e.clientWidth)), `${name} is too wide`);
-}
-
-/** @param {Page} page @param {string} file */
-async function screenshot(page, file) {
-  const devtools = await page.context().newCDPSession(page);
-  const { data } = await devtools.send("Page.captureScreenshot", { format: "webp", quality: 90 });
-  writeFileSync(file, Buffer.from(data, "base64"));
-}
-
 /** @type {{nodes: string[]}} */
 const { nodes } = await (await fetch(`${pageURL}/session`)).json();
 /** @type {Error[]} */
 const pageErrors = [];
-const browser = await step("Chromium starts", () => chromium.launch({ executablePath }));
+/** What the pages have sent over their sockets. @type {Record<string, string>[]} */
+const sent = [];
+const browser = await launch();
 try {
   await step("the nodes are ready", () => control("ready"));
   const page = await step("a user signs in", () => signIn("ann"));
@@ -124,9 +88,9 @@ try {
 
   await step("the ticket is renewed before it expires", async () => {
     const renewed = page.waitForResponse(/\/ticket$/);
-    const followed = page.waitForRequest(async (request) => request.headers().authorization === `Bearer ${(await (await renewed).json()).ticket}`);
     await page.clock.fastForward("04:01"); // of five minutes
-    assert.match((await followed).url(), /\/v1\/live$/);
+    const { ticket } = await (await renewed).json();
+    await until("the socket has the new ticket", () => sent.some(({ token }) => token === ticket));
     await streams(page, 16);
   });
 
@@ -153,6 +117,17 @@ try {
   await step("a question whose reply is lost is asked once", async () => {
     /** @type {string[]} */
     const keys = [];
+    // The first reply over the socket is lost, and so is the first over HTTP, which the page uses while it reconnects.
+    sent.length = 0;
+    await page.evaluate(() => {
+      const { send } = WebSocket.prototype;
+      WebSocket.prototype.send = function (text) {
+        send.call(this, text);
+        if (JSON.parse(String(text)).method !== "Ask") return;
+        WebSocket.prototype.send = send;
+        this.onmessage = ({ data }) => JSON.parse(data).type === "result" && this.close(4000);
+      };
+    });
     await page.route(/\/Ask$/, async (route) => {
       const response = await route.fetch();
       keys.push(route.request().headers()["idempotency-key"]);
@@ -160,13 +135,27 @@ try {
     });
     await ask(page, "Can I stop you?");
     await page.unrouteAll({ behavior: "wait" });
+    keys.push(...sent.filter(({ method }) => method === "Ask").map((call) => call.idempotency_key));
     assert(keys.length >= 2 && new Set(keys).size === 1, `keys: ${keys}`);
     assert.equal(await page.locator("article").count(), 2);
   });
 
-  await step("Stop ends the model's stream and keeps the words", async () => {
+  await step("a second window is counted, and its typing is shown", async () => {
     await streams(page, 18);
+    const second = await page.context().newPage();
+    await second.goto(page.url());
+    await second.getByText("Open in 2 windows").waitFor();
+    await page.getByText("Open in 2 windows").waitFor();
+    await second.evaluate(() => setInterval(() => document.querySelector("textarea")?.dispatchEvent(new Event("input")), 200));
+    await page.getByText("ann is typing in another window").waitFor();
     await inspect(page, "streaming");
+    assert.equal(await second.textContent("#typing"), "");
+    await second.close();
+    await page.locator("#windows").waitFor({ state: "hidden" });
+    await page.getByText("is typing").waitFor({ state: "hidden" });
+  });
+
+  await step("Stop ends the model's stream and keeps the words", async () => {
     await page.getByRole("button", { name: "Stop" }).click();
     await control("idle");
     await control("allow", all);

@@ -14,12 +14,14 @@ import (
 func TestTicketsNameOnlyTheUsersActors(t *testing.T) {
 	token, _ := access.NewToken()
 	backend := web.Handler(token, nil)
+	const grants = `"grants":[{"keys":["ann"],"kind":"inbox","methods":["List","Open","Windows"]},` +
+		`{"key_prefixes":["ann/"],"kind":"conversation","methods":["Ask","Stop","Retry","Read"]}]`
 	for _, test := range []struct {
 		user, path, site string
 		status           int
 		want             string
 	}{
-		{"ann", "/ticket", "same-origin", 200, `"key_prefixes":["ann/"],"keys":["ann"],"kinds":["inbox","conversation"],`},
+		{"ann", "/ticket", "same-origin", 200, grants},
 		{"ann", "/ticket", "cross-site", 403, ""},
 		{"ann/7", "/ticket", "same-origin", 401, ""},
 		{"", "/ticket", "same-origin", 401, ""},
@@ -27,7 +29,7 @@ func TestTicketsNameOnlyTheUsersActors(t *testing.T) {
 	} {
 		r := httptest.NewRequest(http.MethodPost, test.path, nil)
 		w := httptest.NewRecorder()
-		r.AddCookie(&http.Cookie{Name: "chat-user", Value: test.user})
+		r.AddCookie(&http.Cookie{Name: "demo-user", Value: test.user})
 		r.Header.Set("Sec-Fetch-Site", test.site)
 		backend.ServeHTTP(w, r)
 		// The claims of a ticket are between its dots.

@@ -91,6 +91,18 @@
 
 /**
  * @typedef {{
+ *   id: string,
+ * }} Typing
+ */
+
+/**
+ * @typedef {{
+ *   count: number,
+ * }} WindowsReply
+ */
+
+/**
+ * @typedef {{
  *   conversation: {
  *     state: Conversation,
  *     commands: {
@@ -107,8 +119,13 @@
  *   },
  *   inbox: {
  *     state: Inbox,
+ *     join: Empty,
  *     queries: {
  *       List: [Empty, ListReply],
+ *       Windows: [Empty, WindowsReply],
+ *     },
+ *     broadcasts: {
+ *       Typing: [Typing],
  *     },
  *   },
  * }} Kinds
@@ -133,8 +150,13 @@ export const api = {
     },
     inbox: {
       state: "Inbox",
+      join: "Empty",
       queries: {
         List: ["Empty", "ListReply"],
+        Windows: ["Empty", "WindowsReply"],
+      },
+      broadcasts: {
+        Typing: ["Typing"],
       },
     },
   },
@@ -184,6 +206,12 @@ export const api = {
     },
     ReadRequest: {
       from: "",
+    },
+    Typing: {
+      id: "",
+    },
+    WindowsReply: {
+      count: "",
     },
   },
 };

@@ -14,6 +14,9 @@ const template = /** @type {HTMLTemplateElement} */ ($("#exchange"));
 /** @type {Record<string, string>} */
 const failures = { timeout: "The model took too long.", too_long: "The answer is too long." };
 
+/** A window that types says so at most this often, in milliseconds. The notice lasts three times as long. */
+const typingPeriod = 1000;
+
 /** @type {{user: string, nodes: string[]}} */
 const session = await (await fetch("/session")).json();
 const client = connect(api, { nodes: session.nodes, token: getTicket, timeout: 60_000 });
@@ -40,6 +43,7 @@ function start() {
   });
   addEventListener("hashchange", openConversation);
   openConversation();
+  joinWindows();
 
   form.onsubmit = (event) => {
     event.preventDefault();
@@ -61,6 +65,35 @@ function start() {
   }
 }
 
+/** Shows how many windows the user has open, and whether another one types in this conversation. */
+function joinWindows() {
+  const inbox = client.actor("inbox", session.user);
+  inbox.query("Windows").subscribe(({ data }) => {
+    const count = data?.count ?? 0;
+    $("#windows").hidden = count < 2;
+    setText($("#windows"), `Open in ${count} windows`);
+  });
+
+  const presence = inbox.presence();
+  presence.join();
+
+  let sentAt = -Infinity;
+  input.oninput = () => {
+    if (performance.now() - sentAt < typingPeriod) return;
+    sentAt = performance.now();
+    presence.broadcast("Typing", { id: open.id });
+  };
+
+  // A broadcast can be lost, so the notice ends by itself.
+  let timer = 0;
+  presence.listen("Typing", ({ id }, sender) => {
+    if (sender.client === presence.state.id || id !== open.id) return;
+    setText($("#typing"), `${sender.caller} is typing in another window…`);
+    clearTimeout(timer);
+    timer = window.setTimeout(() => setText($("#typing"), ""), 3 * typingPeriod);
+  });
+}
+
 /** Opens the conversation in the URL, or a new one. Its actor is stored with the first question. */
 function openConversation() {
   if (!/^#[a-z0-9-]{1,36}$/.test(location.hash)) history.replaceState(null, "", `#${crypto.randomUUID()}`);
@@ -69,6 +102,7 @@ function openConversation() {
   open = { id, actor: client.actor("conversation", `${session.user}/${id}`) };
   $("#exchanges").replaceChildren();
   $("#error").textContent = "";
+  $("#typing").textContent = "";
   $("#welcome").hidden = true;
   showStatus();
   showEntries();

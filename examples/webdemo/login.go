@@ -1,14 +1,18 @@
-package web
+package webdemo
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 )
 
 // This login is a stand-in: it has no passwords and trusts its cookie, so anyone can be any user.
 // Replace this file with your application's sessions.
 
-const userCookie = "chat-user"
+const userCookie = "demo-user"
+
+// validName matches users. A name has no slash, so a user's keys cannot collide with another's.
+var validName = regexp.MustCompile(`^[a-z0-9-]{1,36}$`)
 
 // userOf returns the signed-in user, or "".
 func userOf(r *http.Request) string {
