@@ -1,7 +1,7 @@
 //go:build linux
 
-// Writebench compares Ringmaster with etcd, PostgreSQL, Restate and Proto.Actor: durable writes, reads, transfers,
-// workflows and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
+// Writebench compares Ringmaster with etcd, PostgreSQL, Restate, Proto.Actor and Centrifuge: durable writes, reads, transfers,
+// workflows, broadcasts and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
 // Each run starts a new cluster of three processes. Run it with "make writebench".
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
@@ -41,8 +41,8 @@ type options struct {
 	dir               string
 	regions           roundTrips
 	// The servers, and the program with Restate's handlers.
-	program, etcd, restate, restateHandler, weed, postgres string
-	nodeFlags                                              []string
+	program, etcd, restate, restateHandler, weed, postgres, centrifuge, redis string
+	nodeFlags                                                                 []string
 }
 
 func main() {
@@ -52,6 +52,8 @@ func main() {
 		busyNode()
 	case len(args) > 1 && args[0] == "member":
 		protoactorMember(args[1], args[2:])
+	case len(args) > 1 && args[0] == "crowd":
+		crowdPart(args[1], args[2:])
 	default:
 		if err := compare(); err != nil {
 			fmt.Fprintln(os.Stderr, "writebench:", err)
@@ -65,7 +67,7 @@ func parseFlags() (options, error) {
 	bin := filepath.Dir(self)
 	var o options
 	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/SIZE/CALLERS, separated by commas. SIZE is the bytes of a value,\n"+
-		"the number of accounts, the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
+		"the number of accounts or members, the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
@@ -78,6 +80,8 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.etcd, "etcd", filepath.Join(bin, "etcd"), "etcd's server")
 	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
 	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
+	flag.StringVar(&o.centrifuge, "centrifuge", filepath.Join(bin, "centrifuge"), "the node of Centrifuge")
+	flag.StringVar(&o.redis, "redis", "redis-server", "Redis's server, for Centrifuge")
 	flag.StringVar(&o.weed, "weed", "weed", "SeaweedFS's program, for the client archived; .ci/weed prints its path")
 	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs, as 'pg_config --bindir' prints it")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {

@@ -65,7 +65,7 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 			fail(err)
 		}
 	}
-	active := &run{job: j, keys: o.keys, addresses: c.addresses, load: load.New(ctx, failed), ctx: ctx, fail: fail}
+	active := &run{job: j, keys: o.keys, addresses: c.addresses, cluster: c, load: load.New(ctx, failed), ctx: ctx, fail: fail}
 	defer active.close()
 	if j.client.payload == transfers {
 		active.keys = j.size

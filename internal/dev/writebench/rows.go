@@ -28,6 +28,7 @@ var (
 	workflows = &payload{1, workflow.StepsMax, "steps", func(n int) string { return "workflow of " + grouped(n) + " steps" }}
 	transfers = &payload{2, 1_000_000, "accounts", func(n int) string { return "transfer among " + grouped(n) }}
 	cells     = &payload{wide, 1_000_000, "actors", func(n int) string { return grouped(n) + " actors" }}
+	rooms     = &payload{1, 100_000, "members", func(n int) string { return "broadcast to " + grouped(n) }}
 	computing = &payload{0, 100_000, "microseconds", func(n int) string { return "handler of " + grouped(n) + " µs" }}
 )
 
@@ -49,6 +50,8 @@ var (
 	etcdTransfer    = &client{"etcd-transfer", "etcd", etcd, transfers, transferEtcd, nil}
 	restateCounter  = &client{"restate", "Restate", restate, additions, addOverHTTP("/Counter/%d/Add"), nil}
 	restateWorkflow = &client{"restate-workflow", "Restate", restate, workflows, executeOverHTTP("/Steps/%d/Run", restateResult), nil}
+	centrifugeBusy  = &client{"centrifuge", "Centrifuge", centrifuge, rooms, centrifugeDialect.saturate, nil}
+	centrifugePaced = &client{"centrifuge-paced", "Centrifuge", centrifuge, rooms, centrifugeDialect.pace, nil}
 	protoactorBusy  = &client{"protoactor", "Proto.Actor", protoactor, computing, computeOnProtoactor, nil}
 )
 
@@ -60,6 +63,9 @@ var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(load.
 
 // withoutAsk is what the client "ask" is compared with.
 var withoutAsk = &client{"no-ask", "without the ask", busyRingmaster, writes, onPlayers(write), nil}
+
+// overHTTP is also what calls over WebSockets are compared with.
+var overHTTP = &client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter}
 
 var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
 
@@ -90,7 +96,12 @@ var clients = byName(
 	&client{"protoactor-ask", "Proto.Actor, a grain that asks another", protoactor, writes, askOnProtoactor, nil},
 	&client{"topic", "Go, paced writes beside a topic", busyRingmaster, cells, announceToAll, nil},
 	&client{"postgres", "PostgreSQL", postgres, transfers, transferSQL, nil},
-	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
+	overHTTP,
+	&client{"socket", "WebSockets, each for 32 callers", ringmaster, additions, addOverSockets(32), overHTTP},
+	&client{"own-socket", "a WebSocket for each caller", ringmaster, additions, addOverSockets(1), overHTTP},
+	&client{"broadcast", "WebSockets", busyRingmaster, rooms, ringmasterDialect.saturate, centrifugeBusy},
+	&client{"paced", "WebSockets, each 20 a second", busyRingmaster, rooms, ringmasterDialect.pace, centrifugePaced},
+	&client{"crowd", "WebSockets", busyRingmaster, rooms, addressCrowd, nil},
 	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
 	&client{"worker", "Node.js worker", workerRingmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
 	&client{"busy", "Go, a goroutine per caller", busyRingmaster, computing, computeOnRingmaster, protoactorBusy},

@@ -24,6 +24,7 @@ type run struct {
 	job
 	keys      int
 	addresses []string
+	cluster   *cluster
 	load      *load.Load
 	// ctx ends with the run, and fail ends it early.
 	ctx  context.Context
