@@ -92,6 +92,7 @@
 //   - [Topic.Publish] sends a message to all actors that have called [Topic.Subscribe].
 //   - [Tx.Watch] asks for a [Notice] when another actor is gone or failing.
 //   - [Tx.Emit] emits an event for clients.
+//   - [Broadcast.Send] reaches the actor's connected members; see [Presence].
 //   - [Tx.Delete] deletes the actor. [Tx.Erase] also removes its data from all files.
 //
 // These methods return no errors. If an effect is impossible, such as a send to an invalid key,
@@ -174,6 +175,8 @@
 //   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].
 //   - Ask for an [Answer]. Publish to a [Topic] from [NewTopic]. Keep a [Derived] value from [NewDerived].
 //   - Watch actors: a [Notice] says [Gone], [Failing], [Recovered] or [Refused].
+//   - Serve connected clients: [Presence], [Rights], [Members], [Member], [MemberCount], [NewBroadcast] and [PublicEvent].
+//     A [Departure] says [Closed], [TimedOut], [Revoked] or [Dismissed].
 //   - Set timers, with options of the same type: [In], [At], [Every], [Cron], [Named], and [OnDowntime] with a
 //     [DowntimePolicy] such as [AtMost].
 //   - Define tasks: [Do], [DoWith] with a [TaskPolicy], [Limit] and [LimitBy] with a [TaskLimit], and [Reports]. Their

@@ -88,7 +88,7 @@ func (t *turn) attached(a *messages.Attachment) *messages.PresenceMember {
 	return m
 }
 
-func (t *turn) refuseNonMember() { t.refuse(&Error{Code: CodeNotFound, Message: protocol.NotMember}) }
+func (t *turn) refuseNonMember() { t.refuse(&Error{Code: CodeConflict, Message: protocol.NotMember}) }
 
 // detach takes a node's report that a member has left, or has lost its connection.
 func (t *turn) detach(c *messages.PresenceChange) {

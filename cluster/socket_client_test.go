@@ -33,7 +33,8 @@ var (
 
 // lounge logs its joins and departures. Do takes a verb and a text.
 func lounge(grace time.Duration) *actors.Behavior {
-	return actors.Define("lounge", actors.Presence(loungeEnter, loungeExit, grace), loungeWave, loungeNotice, actors.PublicEvent[diaryText](),
+	return actors.Define("lounge",
+		actors.Presence(loungeEnter, loungeExit, grace), loungeWave, loungeNotice, actors.PublicEvent[diaryText](),
 		actors.On(loungeEnter, func(tx *actors.Tx[diaryText], m diaryText) (*actors.Rights, error) {
 			if m.GetValue() == "rude" {
 				return nil, actors.Reject("rude", "stay out")

@@ -27,7 +27,8 @@ func TestSocketCallsAndLiveQueries(t *testing.T) {
 	sk.expect(live, `"reply":""`)
 	sk.expect(who, "map[]")
 	sk.expect(sk.request("call", "diary/ann", `"method":"Write","request":"a","idempotency_key":"k"`), `"reply":"ann:a "`)
-	s.expect(s.ticket("ann", "ann", 0), httpRequest("POST /v1/actors/diary/ann/Write", `"a"`, "Idempotency-Key", "k"), http.StatusOK, `"ann:a "`)
+	repeated := httpRequest("POST /v1/actors/diary/ann/Write", `"a"`, "Idempotency-Key", "k")
+	s.expect(s.ticket("ann", "ann", 0), repeated, http.StatusOK, `"ann:a "`)
 	digest := sk.expect(live, `"reply":"ann:a "`).Digest
 	sk.expect(sk.request("live", "diary/ann", `"method":"Read","digest":%q`, digest), digest+`"}`)
 
@@ -178,7 +179,7 @@ func TestSocketThatFloodsOrNeverReadsIsClosed(t *testing.T) {
 	for !closed("unread") {
 		for range 20 {
 			sk.do("announce "+strings.Repeat("x", actors.BroadcastBytesMax-2), http.StatusOK)
-			sk.expect(id, "xxx")
+			sk.expect(id, "Notice")
 		}
 		deaf.write(ws.NewPongFrame(nil))
 	}

@@ -42,6 +42,7 @@
 //     time; see [World.RunTask] and [World.InterruptTask].
 //  7. A turn and its [actors.Atomic] sends take effect together or not at all, before the call returns.
 //     New must be given the behaviors of all receivers. [actors.ReadTogether] reads one moment.
+//  8. Members join, broadcast and leave; see [World.Join].
 //
 // # What is missing
 //

@@ -45,7 +45,8 @@ func (w *World) Join(actor actors.ActorID, caller actors.Caller, request proto.M
 	m := &Member{world: w, actor: s, caller: caller.Name, attachment: &messages.Attachment{Client: fmt.Sprintf("client-%d", w.lastMember)}}
 	claims := proto.CloneOf(protocol.EncodeClaims(caller.EndUser, caller.Claims))
 	claims.Attachment = m.attachment
-	if err := actors.FromReply(w.run(s, actors.Input{Method: join, Payload: encode(request), Caller: caller.Name, Claims: claims})); err != nil {
+	reply := w.run(s, actors.Input{Method: join, Payload: encode(request), Caller: caller.Name, Claims: claims})
+	if err := actors.FromReply(reply); err != nil {
 		return nil, err
 	}
 	s.members = append(s.members, m)
@@ -75,7 +76,8 @@ func (m *Member) Broadcast(name string, message proto.Message) error {
 	text, err := protocol.JSON(message)
 	want := m.actor.behavior.Broadcasts()[name].Descriptor()
 	if err != nil || len(text) > actors.BroadcastBytesMax || message.ProtoReflect().Descriptor() != want {
-		return actors.FromReply(refusal(actors.CodeInvalid, "%s takes a %s of at most %d bytes", name, want.FullName(), actors.BroadcastBytesMax))
+		return actors.FromReply(refusal(actors.CodeInvalid, "%s takes a %s of at most %d bytes",
+			name, want.FullName(), actors.BroadcastBytesMax))
 	}
 	m.actor.broadcast(&messages.Broadcast{Name: name, Json: text, Client: m.ID(), Caller: m.caller})
 	return nil

@@ -21,9 +21,9 @@
 //  3. The guard authenticates the client and checks its permissions. It writes rejections and
 //     administrative actions to the audit log.
 //  4. The handler answers. Requests for actors are in package internal/calls, requests of operators in
-//     internal/admin, batches and streams of calls in internal/batch, workflows in internal/workflows, and
-//     links in internal/links. The handlers read requests and write responses with internal/httpio, and reach
-//     the engine through internal/dispatch.
+//     internal/admin, batches and streams of calls in internal/batch, workflows in internal/workflows,
+//     WebSockets in internal/sockets, and links in internal/links. The handlers read requests and write responses
+//     with internal/httpio, and reach the engine through internal/dispatch.
 //
 // The types of responses are aliases for the types of package internal/apitypes. To read about their fields, run
 //

@@ -144,7 +144,9 @@ func (g *guard) authenticate(r *http.Request) (*auth.Caller, error) {
 func (g *guard) authenticateSocket(ctx context.Context, c access.Credentials, address string) (*access.Identity, *httpio.Problem) {
 	identity, err := g.callers.Policy.Authenticate(ctx, c)
 	if err != nil {
-		g.log.Record(access.Entry{Address: address, Action: "GET " + apitypes.SocketPath, Result: access.ResultRejected, Cause: err.Error()})
+		g.log.Record(access.Entry{
+			Address: address, Action: "GET " + apitypes.SocketPath, Result: access.ResultRejected, Cause: err.Error(),
+		})
 		return nil, problemOfCredentials(err)
 	}
 	return identity, nil

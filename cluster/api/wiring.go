@@ -224,10 +224,11 @@ func (s *Server) wireSockets(p *parts, batches *batch.Server) {
 			Submit: cfg.Engine.Submit, Table: cfg.Engine.Table, Random: rand.Uint64, AwaitRestore: cfg.AwaitRestore,
 		}),
 		Callers: p.callers, Authenticate: s.guard.authenticateSocket, TrustCallers: cfg.TrustCallers && cfg.Access == nil,
-		Names: p.names, Metrics: p.sockets, Logger: cfg.Logger,
+		Names: p.names, Metrics: p.sockets, Incomplete: p.incomplete, Logger: cfg.Logger,
 		Limits: sockets.Limits{
 			Sockets: limits.LiveQueries, MessageBytes: limits.BodyBytes, BufferBytes: limits.BatchBytes,
-			Heartbeat: limits.Heartbeat / sockets.HeartbeatsPerKeepalive, ReadTimeout: limits.BodyTimeout, WriteTimeout: limits.WriteTimeout,
+			Heartbeat:   limits.Heartbeat / sockets.HeartbeatsPerKeepalive,
+			ReadTimeout: limits.BodyTimeout, WriteTimeout: limits.WriteTimeout,
 		},
 	})
 	s.add(httpio.Endpoints{apitypes.SocketPath: httpio.GetOnly(s.sockets.ServeHTTP)})

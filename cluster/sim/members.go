@@ -45,7 +45,8 @@ func (ms *members) add(m *member) {
 // atNode runs a function later, unless the node has restarted.
 func (ms *members) atNode(h *machine.Host, boot uint64, delay time.Duration, f func()) {
 	if !ms.frozen {
-		ms.scheduler.Schedule(virtual.Event{At: ms.scheduler.Now() + int64(delay), Kind: virtual.KindCall, Node: h.Index, Boot: boot, Run: f})
+		at := ms.scheduler.Now() + int64(delay)
+		ms.scheduler.Schedule(virtual.Event{At: at, Kind: virtual.KindCall, Node: h.Index, Boot: boot, Run: f})
 	}
 }
 

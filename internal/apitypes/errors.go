@@ -407,7 +407,7 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDNotMember, "no longer a member",
-		"The client's grace period ended, the actor dismissed it or was deleted, or a newer connection of the same client replaced this one.",
+		"The client's grace period ended, the actor dismissed it or was deleted, or the client has a newer connection.",
 		[]string{"join again; treat anything that the membership held, such as a lock, as lost"},
 	},
 }

@@ -70,10 +70,9 @@ func IsDeparture(s *messages.Send) bool {
 	return strings.HasPrefix(s.GetCorrelationId(), DeparturePrefix)
 }
 
-// NotMember ends the error of a request for a member that the actor does not have.
+// NotMember is the error of a request for a member that the actor does not have.
 const NotMember = "the client is no longer a member, or has another connection"
 
-// IsNotMember reports whether a reply has that error.
-func IsNotMember(r *messages.Reply) bool {
-	return r.GetCode() == messages.Code_CODE_NOT_FOUND && strings.HasSuffix(r.GetMessage(), NotMember)
-}
+// IsNotMember reports whether the reply to a node's request for a member has that error. Such requests have no other conflict,
+// because a node never uses their IDs twice.
+func IsNotMember(r *messages.Reply) bool { return r.GetCode() == messages.Code_CODE_CONFLICT }

@@ -120,7 +120,7 @@ func (k *Keeper) Join(j Join) (*Member, error) {
 	case table == nil:
 		return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "this node belongs to no cluster yet; use another one"}
 	case table.GetRestoring() != 0, k.cfg.AwaitRestore && table.GetRestoredBackup() == "":
-		return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "nobody can join until a backup is restored (--await-restore); retry"}
+		return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "nobody can join until a backup is restored (--await-restore)"}
 	case !feature.Presence.Writable(table):
 		return nil, &actors.Error{Code: actors.CodeFailed, Message: "presence and broadcasts " + protocol.NeedFinalizedUpgrade}
 	case k.lease == nil:

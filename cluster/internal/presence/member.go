@@ -127,7 +127,8 @@ func (m *Member) start() {
 		c = m.command(protocol.ResumeMethod, m.attachment())
 		submit = m.keeper.cfg.Submit
 	} else {
-		c.Claims = &messages.CallerClaims{EndUser: c.GetClaims().GetEndUser(), Claims: c.GetClaims().GetClaims(), Attachment: m.attachment()}
+		shared := c.GetClaims()
+		c.Claims = &messages.CallerClaims{EndUser: shared.GetEndUser(), Claims: shared.GetClaims(), Attachment: m.attachment()}
 	}
 	c.Request = m.requestID()
 	c.IdempotencyKey = true

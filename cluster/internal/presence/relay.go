@@ -74,7 +74,8 @@ func sizeOf(b *messages.Broadcast) int {
 }
 
 func (r *Relay) send() {
-	for due, batch := time.Now(), r.take(); batch != nil; batch = r.take() {
+	due := time.Now()
+	for batch := r.take(); batch != nil; batch = r.take() {
 		for _, m := range r.others() {
 			r.root.Send(actor.NewPID(m.GetNodeId(), RelayName), batch)
 		}

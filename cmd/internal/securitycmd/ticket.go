@@ -49,7 +49,8 @@ func (t *ticketRequest) addGrants(texts []string) error {
 		if end < 1 {
 			return exit.Errorf(exit.Usage, "--grant %.80q is not KIND/KEY=METHODS, such as match/eu/=Join,Move", text)
 		}
-		g := protocol.TicketGrant{Kind: kind, Keys: []string{rest[:end]}, Methods: strings.Fields(strings.ReplaceAll(rest[end+1:], ",", " "))}
+		methods := strings.Fields(strings.ReplaceAll(rest[end+1:], ",", " "))
+		g := protocol.TicketGrant{Kind: kind, Keys: []string{rest[:end]}, Methods: methods}
 		if strings.HasSuffix(rest[:end], "/") {
 			g.Keys, g.KeyPrefixes = nil, g.Keys
 		}

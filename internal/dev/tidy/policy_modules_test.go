@@ -22,7 +22,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/asynkron/protoactor-go",
-		[]string{"actors/...", "cluster", "cluster/transport", "cluster/sim/internal/machine"},
+		[]string{"actors/...", "cluster", "cluster/transport", "cluster/internal/presence", "cluster/sim/internal/machine"},
 		nil,
 		"actors, mailboxes and supervision; only its actor package, in the engine",
 	},
@@ -161,9 +161,9 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/time",
-		[]string{"cluster/api/internal/auth", "cluster/storage"},
+		[]string{"cluster/api/internal/auth", "cluster/api/internal/sockets", "cluster/storage"},
 		nil,
-		"the token buckets that limit the requests of each end user, and the reads of the disk check",
+		"the token buckets that limit the requests of each end user and socket, and the reads of the disk check",
 	},
 	{
 		"go.yaml.in/yaml/v3",

@@ -105,3 +105,13 @@ func (p programs) nodesWith(kind string) []string {
 	slices.Sort(names)
 	return names
 }
+
+// hasPresence reports whether clients can join one of this node's kinds.
+func (p programs) hasPresence() bool {
+	for _, b := range p.node.Cfg.Behaviors {
+		if b.JoinMethod() != nil {
+			return true
+		}
+	}
+	return false
+}

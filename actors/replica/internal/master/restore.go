@@ -54,6 +54,8 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 		}
 		if state.GetHolds() != "" && m.host.schedules.MayHaveRun() {
 			state.Holds += " (to keep declared schedules from running before a restore, start the new nodes with --await-restore)"
+		} else if state.GetHolds() != "" && m.host.programs.hasPresence() && !m.env.Cfg.AwaitRestore {
+			state.Holds += " (to keep clients from joining before a restore, start the new nodes with --await-restore)"
 		}
 		if err != nil {
 			state.Problem = err.Error()

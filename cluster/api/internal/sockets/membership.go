@@ -108,7 +108,8 @@ func (m *membership) joined(rights *actors.Rights) {
 	m.rights.Store(rights)
 	m.socket.out.do(func() {
 		if m.listen() {
-			m.socket.out.message(m.id, encode(&apitypes.SocketMessage{Type: apitypes.SocketJoined, Send: rights.Send, Listen: rights.Listen}))
+			message := &apitypes.SocketMessage{Type: apitypes.SocketJoined, Send: rights.GetSend(), Listen: rights.GetListen()}
+			m.socket.out.message(m.id, encode(message))
 		}
 	})
 }

@@ -10,7 +10,10 @@ import (
 	"github.com/gobwas/ws"
 	"github.com/gobwas/ws/wsutil"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
 const (
@@ -38,14 +41,16 @@ type reader struct {
 	early  []byte
 	buffer *bufio.Reader
 	frames wsutil.Reader
-	// greeted is set after the first hello.
-	greeted bool
+	// anonymous is nil after the first message, which authenticates the client or closes the socket.
+	anonymous *dispatch.Entry
 }
 
 func newReader(sk *socket, early []byte) *reader {
 	r := &reader{socket: sk, early: early}
 	r.buffer = bufio.NewReaderSize(r, readBufferBytes)
 	r.frames = wsutil.Reader{Source: r.buffer, State: ws.StateServerSide, MaxMessageSize: helloBytesMax, OnIntermediate: r.control}
+	r.anonymous = sk.cfg.Incomplete.Track(func() { go streams.CloseNow(sk.conn) })
+	r.anonymous.Resize(hub.SubscriberBytes)
 	sk.conn.SetReadDeadline(time.Now().Add(helloTimeout))
 	return r
 }
@@ -93,19 +98,21 @@ func (r *reader) next() (busy bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if !r.greeted {
-		r.greeted = true // any other message closes the socket
+	busy, err = r.socket.receive(text)
+	if err == nil && r.anonymous != nil {
+		r.anonymous.End()
+		r.anonymous = nil
 		r.frames.MaxMessageSize = int64(r.socket.cfg.Limits.MessageBytes + envelopeBytes)
 		r.socket.conn.SetReadDeadline(time.Time{})
 	}
-	return r.socket.receive(text)
+	return busy, err
 }
 
 // message reads the rest of a message. A large one takes memory only as it arrives.
 func (r *reader) message(first ws.Header) ([]byte, error) {
 	sk := r.socket
 	text := make([]byte, 0, min(first.Length+1, allowance))
-	if r.greeted && (!first.Fin || first.Length >= allowance) {
+	if r.anonymous == nil && (!first.Fin || first.Length >= allowance) {
 		sk.conn.SetReadDeadline(time.Now().Add(sk.cfg.Limits.ReadTimeout))
 		defer sk.conn.SetReadDeadline(time.Time{})
 	}
@@ -190,6 +197,9 @@ func (r *reader) fail(err error) {
 	}
 	if !errors.Is(err, errClosed) {
 		_, _ = io.CopyN(io.Discard, sk.conn, discardBytesMax) // until the client closes, or closeTimeout ends
+	}
+	if r.anonymous != nil {
+		r.anonymous.End()
 	}
 	sk.finish()
 }

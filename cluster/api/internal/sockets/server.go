@@ -28,7 +28,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -69,6 +68,8 @@ type Config struct {
 	Watches *streams.Watches
 	Keeper  *presence.Keeper
 	Relay   Relay
+	// Incomplete counts a socket until its client is known, so that strangers can't take the memory of others.
+	Incomplete *dispatch.Evictor
 
 	Callers auth.Callers
 	// Authenticate is called only if Callers has a policy.
@@ -96,9 +97,8 @@ type Server struct {
 	rooms   *rooms
 	feeds   *eventFeeds
 	publish func(*messages.Broadcast)
-	// collecting counts the sockets whose broadcasts wait for their timer.
-	collecting atomic.Int64
-	cores      int
+	// writers are the sockets with something to write now, and collectors those with broadcasts.
+	writers, collectors starter
 	// life ends with Close. ticking starts the keeper's ticks with the first join.
 	life    context.Context
 	end     context.CancelFunc
@@ -118,7 +118,9 @@ func NewServer(cfg Config) *Server {
 	}
 	s := &Server{
 		cfg: cfg, buffers: sched.NewBudget(cfg.Limits.BufferBytes), rooms: newRooms(cfg.Metrics),
-		open: map[*socket]struct{}{}, drained: make(chan struct{}), cores: runtime.GOMAXPROCS(0),
+		open: map[*socket]struct{}{}, drained: make(chan struct{}),
+		writers:    starter{run: (*writer).run},
+		collectors: starter{run: (*writer).collected, pause: writePause / time.Duration(runtime.GOMAXPROCS(0)), waitMax: collectMax},
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.feeds = newEventFeeds(s.life, &s.cfg)
@@ -133,7 +135,7 @@ func NewServer(cfg Config) *Server {
 // ServeHTTP takes over the connection of a request. The socket continues after it has returned.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
-		httpio.Invalid("%s takes only WebSockets over HTTP/1.1; a proxy must pass on the headers Upgrade and Connection", r.URL.Path).Write(w)
+		httpio.Invalid("this path takes only WebSockets over HTTP/1.1; a proxy must pass on the headers Upgrade and Connection").Write(w)
 		return
 	}
 	refund, p := s.charge(r)

@@ -38,7 +38,9 @@ type subscriptions struct {
 }
 
 // subscribe checks the limits of a new subscription, and opens it.
-func (sk *socket) subscribe(in *apitypes.SocketRequest, open func(*apitypes.SocketRequest) (subscription, *httpio.Problem)) *httpio.Problem {
+func (sk *socket) subscribe(
+	in *apitypes.SocketRequest, open func(*apitypes.SocketRequest) (subscription, *httpio.Problem),
+) *httpio.Problem {
 	subs := &sk.subscriptions
 	defer subs.trimStreams()
 	if p := sk.makeRoom(); p != nil {

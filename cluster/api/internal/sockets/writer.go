@@ -64,9 +64,8 @@ type writer struct {
 	// unread is the size of the messages in tasks, and backlog that of broadcasts.
 	broadcasts      []outgoing
 	unread, backlog int
-	// running is set while a goroutine writes. Broadcasts wait while collecting is set, which the timer ends.
+	// running is set while a goroutine writes. Broadcasts wait while collecting is set.
 	running, collecting, stopped bool
-	timer                        *time.Timer
 
 	// The goroutine that writes owns these. ended is set after an error, or the last frame.
 	buffer *bufio.Writer
@@ -89,7 +88,7 @@ func (w *writer) add(task func()) {
 	w.tasks = append(w.tasks, task)
 	if !w.running {
 		w.running = true
-		go w.run()
+		w.socket.server.writers.add(w)
 	}
 }
 
@@ -143,23 +142,12 @@ func (w *writer) broadcast(o outgoing) {
 	w.broadcasts = append(w.broadcasts, o)
 	w.backlog += o.bytes()
 	if len(w.broadcasts) == 1 && !w.collecting {
-		w.collect()
-	}
-}
-
-func (w *writer) collect() {
-	s := w.socket.server
-	wait := min(time.Duration(s.collecting.Add(1)-1)*writePause/time.Duration(s.cores), collectMax)
-	w.collecting = true
-	if w.timer == nil {
-		w.timer = time.AfterFunc(wait, w.collected)
-	} else {
-		w.timer.Reset(wait)
+		w.collecting = true
+		w.socket.server.collectors.add(w)
 	}
 }
 
 func (w *writer) collected() {
-	w.socket.server.collecting.Add(-1)
 	w.mu.Lock()
 	idle := !w.running
 	w.running, w.collecting = true, false
