@@ -89,7 +89,7 @@ func TestMembersOutlastTheirNodes(t *testing.T) {
 func TestBroadcastsFollowTheRights(t *testing.T) {
 	t.Parallel()
 	s := startLounges(t, 2, time.Minute, nil)
-	ann := s.guest("n1", "ann")
+	ann := s.guest("n1", `"änn"`)
 	bob := s.guest("n2", "bob")
 	annID := ann.join(`"attempt":1`)
 	bobID := bob.join(`"attempt":1`)
@@ -99,7 +99,7 @@ func TestBroadcastsFollowTheRights(t *testing.T) {
 		bob.expect(bobID, part)
 	}
 	ann.broadcast(annID, "Wave", "<hi>")
-	both(fmt.Sprintf(`"client":%q,"caller":"ann","name":"Wave","data":"<hi>"`, ann.client))
+	both(fmt.Sprintf(`"client":%q,"caller":"\"änn\"","name":"Wave","data":"<hi>"`, ann.client))
 	for name, want := range map[string]string{"Notice": "forbidden", "Wav": "Did you mean", "Wave": "too_large"} {
 		ann.broadcast(annID, name, strings.Repeat("x", actors.BroadcastBytesMax))
 		ann.expect(annID, want)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -61,7 +62,7 @@ var (
 	}
 )
 
-// enter connects a client to a room.
+// enter connects a client, and starts its join.
 func (d dialect) enter(r *run, client, room int) (*socket, error) {
 	s, err := dialSocket(r.ctx, r.addresses[client%len(r.addresses)])
 	if err != nil {
@@ -70,11 +71,12 @@ func (d dialect) enter(r *run, client, room int) (*socket, error) {
 	r.closeLater(func() { s.Close() })
 	s.send("%s", d.hello)
 	s.send(d.join, room)
-	return s, s.await(d.joined)
+	return s, nil
 }
 
 // fillRooms connects the callers, and returns the function with which each broadcasts.
 func (d dialect) fillRooms(r *run) (senders []func(done func(error)), err error) {
+	var joins errgroup.Group
 	for room := range max(r.callers/r.size, 1) {
 		calls := newOpenCalls()
 		for range r.size {
@@ -82,11 +84,15 @@ func (d dialect) fillRooms(r *run) (senders []func(done func(error)), err error)
 			if err != nil {
 				return nil, err
 			}
-			go calls.follow(r, s, []byte(`"data":"`))
+			joins.Go(func() error {
+				err := s.await(d.joined)
+				go calls.follow(r, s, []byte(`"data":"`))
+				return err
+			})
 			senders = append(senders, func(done func(error)) { s.send(d.publish, room, calls.add(r.size, done), padding) })
 		}
 	}
-	return senders, nil
+	return senders, joins.Wait()
 }
 
 // saturate lets each client send again once its broadcast has arrived.

@@ -139,6 +139,9 @@ func addressCrowd(r *run) error {
 	if err := errors.Join(errBefore, errJoin, errIdle, errAfter, errSpeaker); err != nil {
 		return err
 	}
+	if err := speaker.await("joined"); err != nil {
+		return err
+	}
 	var grown int64
 	for i := range after {
 		grown += after[i].Resident - before[i].Resident

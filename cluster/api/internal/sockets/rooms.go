@@ -2,6 +2,7 @@ package sockets
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +17,8 @@ const (
 	roomQueueMax = 1024
 	// deliveryPause limits one room to a million deliveries per second, so that a crowd can't occupy the node.
 	deliveryPause = time.Microsecond
+	// smallRoom is the number of members up to which a goroutine would cost more than the delivery.
+	smallRoom = 32
 	// passDeliveries limits what a room delivers while it holds its lock.
 	passDeliveries = 50_000
 )
@@ -29,7 +32,7 @@ type rooms struct {
 	members atomic.Int64
 }
 
-// room has the members of one actor. Its own goroutine serves them, so that senders, links and the engine never wait for that.
+// room has the members of one actor. If they are many, a goroutine serves them, so that senders, links and the engine don't wait.
 type room struct {
 	// users counts the members, under the lock of rooms.
 	users int
@@ -81,7 +84,7 @@ func (rs *rooms) deliver(b *messages.Broadcast) {
 	rs.mu.RLock()
 	r := rs.byActor[actors.ActorID{Kind: b.GetKind(), Key: b.GetKey()}]
 	rs.mu.RUnlock()
-	if r == nil {
+	if r == nil || r.deliverNow(b) {
 		return
 	}
 	r.queueMu.Lock()
@@ -95,6 +98,21 @@ func (rs *rooms) deliver(b *messages.Broadcast) {
 		r.running = true
 		go r.run()
 	}
+}
+
+// deliverNow delivers a broadcast if the room is small, and nothing is queued.
+func (r *room) deliverNow(b *messages.Broadcast) bool {
+	if !r.membersMu.TryLock() {
+		return false
+	}
+	defer r.membersMu.Unlock()
+	r.queueMu.Lock()
+	ready := !r.running && len(r.members) <= smallRoom
+	r.queueMu.Unlock()
+	if ready {
+		r.fanOut(b)
+	}
+	return ready
 }
 
 func (r *room) run() {
@@ -114,24 +132,43 @@ func (r *room) pass() (deliveries int, more bool) {
 	r.membersMu.Lock()
 	defer r.membersMu.Unlock()
 	list := r.take(1 + passDeliveries/(1+len(r.members)))
-	if len(list) == 0 {
-		return 0, false
+	for _, b := range list {
+		r.fanOut(b)
 	}
-	texts := make([][]byte, len(list))
-	for i, b := range list {
-		texts[i] = encode(&apitypes.SocketMessage{
-			Type: apitypes.SocketBroadcast, Name: b.GetName(), Data: b.GetJson(), Client: b.GetClient(), Caller: b.GetCaller(),
-		})
-	}
+	return len(list) * len(r.members), len(list) > 0
+}
+
+func (r *room) fanOut(b *messages.Broadcast) {
+	text := broadcastText(b)
 	for m := range r.members {
-		allowed := m.rights.Load().GetListen()
-		for i, b := range list {
-			if len(texts[i]) > 0 && slices.Contains(allowed, b.GetName()) { // without TLS, anyone can pose as a node
-				m.socket.out.broadcast(outgoing{m.id, texts[i]})
-			}
+		if slices.Contains(m.rights.Load().GetListen(), b.GetName()) {
+			m.socket.out.broadcast(outgoing{m.id, text})
 		}
 	}
-	return len(list) * len(r.members), true
+}
+
+// broadcastText returns an apitypes.SocketMessage. Package json would take a fifth of a busy node's time.
+func broadcastText(b *messages.Broadcast) []byte {
+	const otherBytes = 96
+	text := make([]byte, 0, otherBytes+len(b.GetCaller())+len(b.GetName())+len(b.GetJson()))
+	text = append(text, `{"type":"`+apitypes.SocketBroadcast+`"`...)
+	text = appendField(text, `,"client":`, b.GetClient())
+	text = appendField(text, `,"caller":`, b.GetCaller())
+	text = appendField(text, `,"name":`, b.GetName())
+	text = append(text, `,"data":`...)
+	return append(append(text, b.GetJson()...), '}')
+}
+
+// appendField appends a text after the start of its field, unless it is empty.
+func appendField(text []byte, start, value string) []byte {
+	if value == "" {
+		return text
+	}
+	text = append(text, start...)
+	if strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) {
+		return append(text, encode(value)...)
+	}
+	return append(append(append(text, '"'), value...), '"')
 }
 
 func (r *room) take(limit int) []*messages.Broadcast {
