@@ -26,6 +26,8 @@ type member struct {
 	join *messages.Call
 	// socket is nil between two attempts.
 	socket *socket
+	// visiting is set if the member is about to end by itself.
+	visiting bool
 	// ended is why the client no longer takes itself for a member.
 	ended error
 }
@@ -48,6 +50,21 @@ var errLeft = &actors.Error{Code: actors.CodeUnavailable, Message: "the client g
 func (c *Client) Join(actor actors.ActorID, caller actors.Caller, request proto.Message) (scenario.Member, error) {
 	c.joins++
 	return c.joinAs(fmt.Sprintf("client-%d-%d", c.index, c.joins), actor, caller, request)
+}
+
+// visit makes a generated join. The member soon leaves or vanishes.
+func (c *Client) visit(actor actors.ActorID, join *actors.Method, payload []byte) error {
+	request := join.Request.New().Interface()
+	if err := proto.Unmarshal(payload, request); err != nil {
+		return err
+	}
+	m, err := c.Join(actor, actors.Caller{}, request)
+	if err == nil {
+		end := []func(){m.Leave, m.Drop}[c.rng.IntN(2)]
+		c.env.scheduler.After(virtual.Between(c.rng, 0, time.Second), end)
+		m.(*member).visiting = true
+	}
+	return err
 }
 
 func (c *Client) joinAs(id string, actor actors.ActorID, caller actors.Caller, request proto.Message) (scenario.Member, error) {

@@ -16,7 +16,7 @@ import (
 // that reach a new outcome, effect or stage of a state, and advances the clocks now and then so
 // that distant timers fire. See [Config].Hints for values that it cannot guess.
 //
-// It starts the runs of workflows, and signals, cancels and retries them.
+// It starts the runs of workflows, and signals, cancels and retries them. It joins actors that have presence.
 //
 // In a run with this workload or a scenario, overflows and runtime errors in handlers are violations.
 func Explore(c *Client) {
@@ -47,6 +47,10 @@ func Explore(c *Client) {
 		if err == nil {
 			explorer.Replied(r, reply)
 		}
+		if join := env.joinMethod(r.Actor.Kind); join != nil && env.fleet.Random.Requests.IntN(joinOneIn) == 0 {
+			payload := explore.RandomMessage(env.fleet.Random.Requests, join.Request)
+			_, _ = c.perform(journal.ScriptStep{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: join.Name, Payload: payload})
+		}
 		if env.fleet.Random.Requests.IntN(jumpOneIn) == 0 && c.Running() {
 			if waits := env.timerWaits(true); len(waits) > 0 {
 				_, _ = c.perform(journal.ScriptStep{Jump: waits[env.fleet.Random.Requests.IntN(len(waits))]})
@@ -58,6 +62,20 @@ func Explore(c *Client) {
 
 // jumpOneIn is the mean number of requests between two jumps of the clocks.
 const jumpOneIn = 400
+
+// joinOneIn is the mean number of requests to a kind with presence between two joins.
+const joinOneIn = 4
+
+// joinMethod returns the join of a kind, or nil unless all releases have one.
+func (env *clientEnv) joinMethod(kind string) *actors.Method {
+	joins := func(b *actors.Behavior) bool { return b.Kind() == kind && b.JoinMethod() != nil }
+	for _, release := range [][]*actors.Behavior{env.cfg.Behaviors, env.cfg.Previous} {
+		if len(release) > 0 && !slices.ContainsFunc(release, joins) {
+			return nil
+		}
+	}
+	return env.cfg.behavior(kind).JoinMethod()
+}
 
 // timerWaits returns the times by which the clocks can advance to make a timer due, sorted.
 func (env *clientEnv) timerWaits(periodic bool) []time.Duration {
@@ -98,6 +116,9 @@ func (c *Client) perform(s journal.ScriptStep) ([]byte, error) {
 	if s.Jump > 0 {
 		c.env.fleet.Clocks.Advance(s.Jump)
 		return nil, nil
+	}
+	if join := c.env.joinMethod(s.Kind); join != nil && join.Name == s.Method {
+		return nil, c.visit(s.Actor(), join, s.Payload)
 	}
 	return c.Invoke(c.Context(), actors.Invocation{Actor: s.Actor(), Method: s.Method, Payload: s.Payload})
 }

@@ -103,6 +103,8 @@ func (ms *members) differences() (list []string) {
 		row := ms.committed.Members()[m.actor][m.id]
 		switch s := m.socket; {
 		case !m.Present():
+		case m.visiting:
+			list = append(list, m.id+" has yet to end its visit")
 		case s == nil || !s.joined || row.GetAttachment().GetAttempt() != s.attempt || row.GetLeaving():
 			list = append(list, fmt.Sprintf("%s is connected, but no member of %s", m.id, m.actor))
 		default:
@@ -111,7 +113,7 @@ func (ms *members) differences() (list []string) {
 	}
 	for actor, rows := range ms.committed.Members() {
 		for id, row := range rows {
-			if !connected[row] {
+			if !connected[row] && (ms.rollout == nil || !row.GetLeaving()) { // a deploy reports a departure without a handler itself
 				list = append(list, fmt.Sprintf("%s is a member of %s without a connection", id, actor))
 			}
 		}

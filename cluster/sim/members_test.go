@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -121,4 +122,19 @@ func TestIdleMembersCauseNoWrites(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestGeneratedRequestsJoinAndLeave(t *testing.T) {
+	b := actors.Define("hall", actors.Presence(enter, exit, time.Second),
+		actors.On(enter, func(purseTx, deal) (*actors.Rights, error) { return &actors.Rights{}, nil }),
+		actors.On(exit, func(tx purseTx, _ *actors.Departure) (purse, error) {
+			tx.State.Balance = 1 / tx.State.GetBalance()
+			return tx.State, nil
+		}),
+		actors.Read(inspect, func(v actors.View[purse], _ deal) (purse, error) { return v.State, nil }),
+	)
+	r := Run(Config{Seed: 1, Behaviors: []*actors.Behavior{b}, Duration: 2 * time.Second, brief: true, failFast: true}, nil)
+	if r.OK() || !strings.Contains(r.Violations[0], "divide by zero") {
+		t.Errorf("got %s; want the panic of a departure", r)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
@@ -16,7 +17,7 @@ func (c *checker) checkUnhandled() {
 	for _, t := range c.log.Ordered() {
 		switch {
 		case c.behaviors[t.Actor.Kind] == nil || t.Message.GetFenced():
-		case t.HandlesRelation(): // a rejection is a way to ignore a message or a notice
+		case t.HandlesRelation(), protocol.IsDeparture(t.Send()): // a rejection is a way to ignore these
 		case t.LosesRejection():
 			c.lostRejection(t)
 		case t.Task() != nil && t.Task().GetIfFailed() == nil && t.Message.GetCause().GetWork().GetError() != nil:
