@@ -112,7 +112,7 @@ func leaseBackup(t *testing.T) *fixture {
 // wantData compares the findings of the checks in dataChecks, each as its severity, ID and number of actors.
 func wantData(t *testing.T, r *Report, want ...string) {
 	t.Helper()
-	checks := strings.Fields("kind version activation upgrade limit timer task send subscription event expiry schedule index backup")
+	checks := strings.Fields("kind version activation upgrade limit timer task send subscription event expiry schedule index backup member")
 	var got []string
 	for _, f := range r.Findings {
 		severity := string(f.Severity)
@@ -305,4 +305,25 @@ func TestAccept(t *testing.T) {
 			t.Errorf("accepting %q leaves %d problems, want %d", pattern, r.Breaks, want)
 		}
 	}
+}
+
+func TestStoredMembers(t *testing.T) {
+	t.Parallel()
+	join := actors.NewCommand[blob, *actors.Rights]("hall", "Join")
+	presence := actors.Presence(join, actors.NewCommand[*actors.Departure, blob]("hall", "Leave"), time.Minute)
+	leave := takes[*actors.Departure]("hall", "Leave")
+	hall := func(options ...actors.Option) *actors.Behavior {
+		return actors.Define("hall", append(options, actors.On(join, func(*actors.Tx[blob], blob) (*actors.Rights, error) {
+			return &actors.Rights{Listen: []string{"Wave"}}, nil
+		}))...)
+	}
+	old := hall(presence, leave, actors.NewBroadcast[blob]("hall", "Wave"))
+	f := newFixture(t, 1, old)
+	f.putState(actors.ActorID{Kind: "hall", Key: "a"}, 1, nil)
+	in := actors.Input{Claims: &messages.CallerClaims{Attachment: &messages.Attachment{Client: "tab"}}}
+	f.actor(old, "a").turn("Join", blobOf(""), in).keepSends()
+	wantData(t, f.rehearse(old))
+	wantData(t, f.rehearse(hall(leave)))
+	wantData(t, f.rehearse(hall()), "breaks member/hall/Leave 1")
+	wantData(t, f.rehearse(hall(presence, leave)), "note member/hall/Wave 1")
 }

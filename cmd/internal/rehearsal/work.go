@@ -146,6 +146,36 @@ func (r *Rehearsal) checkRelations(a *Actor) {
 	}
 	check(protocol.TopicsBucket, storedCall{check: "topic", user: "topics call"})
 	check(protocol.WatchedBucket, storedCall{check: "watch", user: "watches call", result: (&actors.Notice{}).ProtoReflect().Type()})
+	r.checkMembers(a)
+}
+
+// checkMembers checks that an actor's members can still leave, and use their rights.
+func (r *Rehearsal) checkMembers(a *Actor) {
+	summary, found, _ := a.Buckets.Get(protocol.CountsBucket, []byte(protocol.SummaryKey)) // a failed read ends the rehearsal
+	if !found {
+		return
+	}
+	if a.Behavior.JoinMethod() == nil {
+		r.checkCall(storedCall{
+			check: "member", user: "the departures of members call", kind: a.ID.Kind, forResult: true,
+			method: decodeAgain(summary, &messages.PresenceSummary{}).GetLeave(), result: (&actors.Departure{}).ProtoReflect().Type(),
+		}, func(p Problem, _ error) { a.Report(p, "it has members") })
+		return
+	}
+	_ = a.Buckets.Scan(protocol.MembersBucket, nil, nil, false, func(id, value []byte) bool {
+		rights := decodeAgain(decodeAgain(value, &messages.PresenceMember{}).GetRights(), &actors.Rights{})
+		for _, name := range slices.Concat(rights.GetSend(), rights.GetListen()) {
+			if a.Behavior.Broadcasts()[name] == nil {
+				a.Report(Problem{
+					Check: "member", Subject: name, Severity: Note,
+					Text:   "Members have rights for the broadcast " + name + ", which the program lacks.",
+					Advice: "Members keep their rights until they leave. Keep the broadcast until then, or call tx.SetRights.",
+				}, "member "+string(id))
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // checkTasks checks an actor's unfinished tasks, and the commands that take their outcomes.
