@@ -224,7 +224,7 @@ func (s *Server) wireSockets(p *parts, batches *batch.Server) {
 			Submit: cfg.Engine.Submit, Table: cfg.Engine.Table, Random: rand.Uint64, AwaitRestore: cfg.AwaitRestore,
 		}),
 		Callers: p.callers, Authenticate: s.guard.authenticateSocket, TrustCallers: cfg.TrustCallers && cfg.Access == nil,
-		Names: p.names, Metrics: p.sockets, Incomplete: p.incomplete, Logger: cfg.Logger,
+		Names: p.names, Metrics: p.sockets, Incomplete: p.incomplete, Responses: &p.admitted.Responses, Logger: cfg.Logger,
 		Limits: sockets.Limits{
 			Sockets: limits.LiveQueries, MessageBytes: limits.BodyBytes, BufferBytes: limits.BatchBytes,
 			Heartbeat:   limits.Heartbeat / sockets.HeartbeatsPerKeepalive,

@@ -49,6 +49,8 @@ type queue struct {
 	added, freed, complete chan struct{}
 	// wake, if set, is called together with the signal of added. It must not use the queue.
 	wake func()
+	// stalled, if set, reports that a reply beyond the budget would have to wait for the client.
+	stalled func() bool
 
 	mu    sync.Mutex
 	ready []result
@@ -136,7 +138,7 @@ func (q *queue) add(r result) {
 func (q *queue) reserve(n int) bool {
 	switch {
 	case q.reserved+n <= q.share && q.budget.reserve(n):
-	case q.reserved == 0:
+	case q.reserved == 0 && (q.stalled == nil || !q.stalled()):
 		q.borrowed = n
 	default:
 		return false

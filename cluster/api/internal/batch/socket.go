@@ -15,10 +15,11 @@ type SocketCalls struct {
 	defaults defaults
 }
 
-// NewSocketCalls returns the calls of a client at an address. wake is called when Take has results, and must not block.
-func (s *Server) NewSocketCalls(client *access.Identity, address string, wake func()) *SocketCalls {
+// NewSocketCalls returns the calls of a client at an address. wake is called when Take has results. stalled reports whether the
+// client is behind with reading. Neither may block.
+func (s *Server) NewSocketCalls(client *access.Identity, address string, wake func(), stalled func() bool) *SocketCalls {
 	q := newQueue(s.share(), budget{node: s.unsent, users: s.cfg.Callers.Limits, client: client}, s.cfg.Metrics.dropped)
-	q.wake = wake
+	q.wake, q.stalled = wake, stalled
 	return &SocketCalls{server: s, results: q, defaults: defaults{timeout: s.cfg.Parser.Timeouts.Default, address: address}}
 }
 

@@ -51,7 +51,7 @@ func (sk *socket) openEvents(in *apitypes.SocketRequest) (subscription, *httpio.
 func (s *eventStream) recheck(now *access.Identity) *httpio.Problem {
 	public := s.kind.Behavior.PublicEvents()
 	for _, name := range s.types {
-		if p := s.socket.permit(now, access.Call, s.actor, name); p != nil && !now.AllowsActor(access.ReadState, s.actor, "") {
+		if p := s.socket.permit(now, s.actor, name); p != nil && !now.AllowsActor(access.ReadState, s.actor, "") {
 			return p
 		}
 		if public[name] == nil {

@@ -59,7 +59,7 @@ func (q *liveQuery) follow(caller *access.Identity) *httpio.Problem {
 }
 
 func (q *liveQuery) recheck(now *access.Identity) *httpio.Problem {
-	p := q.socket.permit(now, access.Call, actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}, q.call.GetMethod())
+	p := q.socket.permit(now, actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}, q.call.GetMethod())
 	if p != nil || auth.SameCaller(q.caller, now) {
 		return p
 	}

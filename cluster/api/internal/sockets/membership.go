@@ -143,7 +143,7 @@ func (m *membership) notMember() *httpio.Problem {
 }
 
 func (m *membership) recheck(now *access.Identity) *httpio.Problem {
-	return m.socket.permit(now, access.Call, m.actor, m.behavior.JoinMethod().Name)
+	return m.socket.permit(now, m.actor, m.behavior.JoinMethod().Name)
 }
 
 func (m *membership) stop(why cause) {

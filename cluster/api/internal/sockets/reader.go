@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// readBufferBytes is kept by every idle socket.
-	readBufferBytes = 1 << 10
+	// Every idle socket keeps a read buffer, so only a busy one gets room for many messages.
+	idleBufferBytes, busyBufferBytes = 128, 2 << 10
 	// helloBytesMax and helloTimeout limit a socket until its client is known.
 	helloBytesMax = 64 << 10
 	helloTimeout  = 10 * time.Second
@@ -47,12 +47,20 @@ type reader struct {
 
 func newReader(sk *socket, early []byte) *reader {
 	r := &reader{socket: sk, early: early}
-	r.buffer = bufio.NewReaderSize(r, readBufferBytes)
-	r.frames = wsutil.Reader{Source: r.buffer, State: ws.StateServerSide, MaxMessageSize: helloBytesMax, OnIntermediate: r.control}
+	r.frames = wsutil.Reader{State: ws.StateServerSide, MaxMessageSize: helloBytesMax, OnIntermediate: r.control}
+	r.resize(idleBufferBytes)
 	r.anonymous = sk.cfg.Incomplete.Track(func() { go streams.CloseNow(sk.conn) })
 	r.anonymous.Resize(hub.SubscriberBytes)
 	sk.conn.SetReadDeadline(time.Now().Add(helloTimeout))
 	return r
+}
+
+// resize replaces the buffer, which must be empty.
+func (r *reader) resize(bytes int) {
+	if r.buffer == nil || r.buffer.Size() != bytes {
+		r.buffer = bufio.NewReaderSize(r, bytes)
+		r.frames.Source = r.buffer
+	}
 }
 
 // Read implements io.Reader for the buffer.
@@ -72,11 +80,15 @@ func (r *reader) Read(p []byte) (int, error) {
 func (r *reader) run() {
 	for {
 		busy, err := r.next()
-		if err != nil {
+		switch {
+		case err != nil:
 			r.fail(err)
 			return
-		}
-		if !busy && r.buffer.Buffered() == 0 {
+		case r.buffer.Buffered() > 0:
+		case busy:
+			r.resize(busyBufferBytes)
+		default:
+			r.resize(idleBufferBytes)
 			go r.run()
 			return
 		}

@@ -116,7 +116,7 @@ func (sk *socket) call(in *apitypes.SocketRequest) *httpio.Problem {
 	}
 	if sk.calls == nil {
 		write := sk.writeResults
-		sk.calls = sk.cfg.Batches.NewSocketCalls(sk.identity, sk.address, func() { sk.out.do(write) })
+		sk.calls = sk.cfg.Batches.NewSocketCalls(sk.identity, sk.address, func() { sk.out.do(write) }, sk.out.inWrite.Load)
 	}
 	if sk.openCalls.Load() >= callsMax || !sk.account.reserve(callBytes) {
 		return httpio.Overloaded("this socket has too many calls whose results it has not read; the call did not run, retry later")
@@ -139,6 +139,9 @@ func (sk *socket) writeResults() {
 		sk.callEnded()
 		reply := r.Reply
 		r.Reply = nil
+		if len(reply) > allowance {
+			defer sk.out.countUnread(2 * len(reply))() // its binary form stays too
+		}
 		sk.writeWithReply(id, result{apitypes.SocketResult, r}, reply)
 	})
 }

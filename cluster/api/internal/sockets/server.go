@@ -70,6 +70,7 @@ type Config struct {
 	Relay   Relay
 	// Incomplete counts a socket until its client is known, so that strangers can't take the memory of others.
 	Incomplete *dispatch.Evictor
+	Responses  *dispatch.Responses
 
 	Callers auth.Callers
 	// Authenticate is called only if Callers has a policy.

@@ -121,12 +121,12 @@ func (sk *socket) sendEnd(id uint64, p *httpio.Problem) {
 	sk.out.send(id, &apitypes.SocketMessage{Type: apitypes.SocketEnd, Error: bodyOf(p)})
 }
 
-// permit returns a problem if a client lacks a permission.
-func (sk *socket) permit(i *access.Identity, needs access.Permission, actor actors.ActorID, method string) *httpio.Problem {
-	if i.AllowsActor(needs, actor, method) {
+// permit returns a problem if a client may not call a method of an actor.
+func (sk *socket) permit(i *access.Identity, actor actors.ActorID, method string) *httpio.Problem {
+	if i.AllowsActor(access.Call, actor, method) {
 		return nil
 	}
-	return sk.problemOf(auth.ForbiddenReply(i, needs, actor, method))
+	return sk.problemOf(auth.ForbiddenReply(i, access.Call, actor, method))
 }
 
 func (sk *socket) problemOf(r *messages.Reply) *httpio.Problem {
@@ -141,7 +141,7 @@ func (sk *socket) kindOf(actor actors.ActorID) (*dispatch.Kind, *httpio.Problem)
 	if err := actors.ValidateKey(actor.Key); err != nil {
 		return nil, httpio.ProblemOf(err, sk.cfg.Names)
 	}
-	if p := sk.permit(sk.identity, access.Call, actor, ""); p != nil && !sk.identity.AllowsActor(access.ReadState, actor, "") {
+	if p := sk.permit(sk.identity, actor, ""); p != nil && !sk.identity.AllowsActor(access.ReadState, actor, "") {
 		return nil, p
 	}
 	kind := sk.cfg.Kinds.Get(actor.Kind)

@@ -8,11 +8,14 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
@@ -58,6 +61,8 @@ func (o outgoing) bytes() int { return len(o.text) + queuedBytes }
 // are for the functions given to do.
 type writer struct {
 	socket *socket
+	// inWrite is set during a write to the connection.
+	inWrite atomic.Bool
 
 	mu    sync.Mutex
 	tasks []func()
@@ -72,6 +77,8 @@ type writer struct {
 	header [ws.MaxHeaderSize]byte
 	prefix [len(`{"id":18446744073709551615,`)]byte
 	ended  bool
+	// response is set while a large result is written.
+	response *dispatch.Response
 }
 
 // do runs a function that may write, after those before it.
@@ -205,7 +212,12 @@ func (w *writer) runTask(task func()) {
 // Write implements io.Writer for the buffer. An error closes the socket, which discards all further output.
 func (w *writer) Write(p []byte) (int, error) {
 	sk := w.socket
+	w.inWrite.Store(true)
+	defer w.inWrite.Store(false)
 	for rest := p; len(rest) > 0 && !w.ended; {
+		if w.response != nil {
+			w.response.Progress()
+		}
 		sk.conn.SetWriteDeadline(time.Now().Add(sk.cfg.Limits.WriteTimeout))
 		n, err := sk.conn.Write(rest[:min(len(rest), pieceBytes)])
 		rest = rest[n:]
@@ -220,6 +232,20 @@ func (w *writer) Write(p []byte) (int, error) {
 		}
 	}
 	return len(p), nil
+}
+
+// countUnread counts a result among the node's unread responses, until end is called.
+func (w *writer) countUnread(bytes int) (end func()) {
+	w.response = w.socket.cfg.Responses.Begin(bytes, func() {
+		go func() {
+			w.socket.close(byUnread, nil)
+			streams.CloseNow(w.socket.conn)
+		}()
+	})
+	return func() {
+		w.response.End()
+		w.response = nil
+	}
 }
 
 func (w *writer) begin(op ws.OpCode, length int) {
