@@ -52,6 +52,8 @@ func TestMembersLeaveWithTheirReasons(t *testing.T) {
 	for _, method := range []string{"Enter", "Exit"} {
 		s.expect("admin", httpRequest("POST /v1/actors/lounge/a/"+method, ""), http.StatusBadRequest, "internal")
 	}
+	s.expect("admin", httpRequest("GET /v1/actors/lounge/eu%2F1/history", ""), http.StatusOK, "(user5) is leaving")
+	s.expect("admin", httpRequest("GET /v1/kinds", ""), http.StatusOK, `"join":"Enter","broadcasts":["Notice","Wave"]`)
 }
 
 func TestSilentMemberLeaves(t *testing.T) {

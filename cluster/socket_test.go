@@ -186,7 +186,7 @@ func TestSocketThatFloodsOrNeverReadsIsClosed(t *testing.T) {
 	s.awaitLog("+deaf +ann -deaf:TIMED_OUT ")
 
 	go func() {
-		for range sk.arrivals { //nolint:revive // it only keeps reading
+		for range sk.arrivals { // it only keeps reading
 		}
 	}()
 	waitFor(t, "the end of the flood", func() bool {

@@ -28,6 +28,11 @@ type KindView struct {
 	Schedules []ScheduleView `json:"schedules,omitempty"`
 	// ExpireAfter is the time without commands after which an actor is deleted; empty: never.
 	ExpireAfter string `json:"expire_after,omitempty"`
+	// Join is the command with which clients become members; empty if the kind has no presence.
+	Join string `json:"join,omitempty"`
+	// Broadcasts and PublicEvents are sorted names.
+	Broadcasts   []string `json:"broadcasts,omitempty"`
+	PublicEvents []string `json:"public_events,omitempty"`
 }
 
 // ScheduleView describes a declared schedule.
@@ -68,6 +73,11 @@ func DescribeKind(b *actors.Behavior) KindView {
 	if d := b.ExpireAfter(); d > 0 {
 		view.ExpireAfter = d.String()
 	}
+	if join := b.JoinMethod(); join != nil {
+		view.Join = join.Name
+	}
+	view.Broadcasts = slices.Sorted(maps.Keys(b.Broadcasts()))
+	view.PublicEvents = slices.Sorted(maps.Keys(b.PublicEvents()))
 	schedules := b.Schedules(time.Now())
 	for _, key := range slices.Sorted(maps.Keys(schedules)) {
 		for _, change := range schedules[key] {

@@ -130,8 +130,12 @@ func (s *script) kindTable(text func(message) string) string {
 			name    string
 			methods []method
 		}{
-			{"commands", k.commands}, {"queries", k.queries}, {"signals", k.signals}, {"tasks", k.tasks},
-			{"broadcasts", k.broadcasts}, {"events", k.events},
+			{"commands", k.commands},
+			{"queries", k.queries},
+			{"signals", k.signals},
+			{"tasks", k.tasks},
+			{"broadcasts", k.broadcasts},
+			{"events", k.events},
 		} {
 			var methods []string
 			for _, m := range group.methods {

@@ -27,9 +27,10 @@ const (
 )
 
 const (
-	// LeaseRenewal is the time between two renewals, and LeaseTime the time without one after which a lease expires.
+	// LeaseRenewal is the time between two renewals.
 	LeaseRenewal = time.Second
-	LeaseTime    = 3 * time.Second
+	// LeaseTime is the time without one after which a lease expires.
+	LeaseTime = 3 * time.Second
 	// OutageAfter is the delay from which a timer of presence shows that the cluster was unavailable.
 	OutageAfter = 2 * time.Second
 	// ReturnTime is what nodes and clients get after an outage. It exceeds the longest pause between a client's attempts.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -21,11 +23,34 @@ func interactions(t *messages.Turn) (list []string) {
 			list = append(list, "notified "+s.GetKind()+"/"+s.GetKey())
 		}
 	}
+	for _, w := range t.GetBuckets() {
+		if w.GetBucket() == protocol.MembersBucket {
+			list = append(list, memberChange(w))
+		}
+	}
 	list = slices.Compact(append(list, RelationChanges(t)...))
 	if len(list) > changesMax {
 		list = append(list[:changesMax], "and more")
 	}
 	return list
+}
+
+// memberChange describes the new state of a member.
+func memberChange(w *messages.BucketWrite) string {
+	m := &messages.PresenceMember{}
+	name := "member " + string(w.GetKey())
+	if proto.Unmarshal(w.GetValue(), m) == nil && m.GetCaller() != "" {
+		name += " (" + m.GetCaller() + ")"
+	}
+	switch {
+	case w.GetDeleted():
+		return name + " left"
+	case m.GetLeaving():
+		return name + " is leaving"
+	case m.GetDeadline() != 0:
+		return name + " lost its connection"
+	}
+	return name + " is connected"
 }
 
 // RelationChanges describes the subscriptions and watches that a turn has begun or ended.

@@ -131,7 +131,7 @@ func TestSlowListenerLosesOnlyOldBroadcasts(t *testing.T) {
 		p.send(`{"id":1,"type":"broadcast","name":"Note","data":"%d"}`, i)
 	}
 	ws.WriteFrame(p, ws.NewPingFrame(nil))
-	if f, err := ws.ReadFrame(p); f.Header.OpCode != ws.OpPong {
+	if f, err := ws.ReadHeader(p); f.OpCode != ws.OpPong {
 		t.Fatalf("the answer to a ping is %v, %v", f, err)
 	}
 	if oldest := <-notes; oldest.Message.GetValue() != "10" {

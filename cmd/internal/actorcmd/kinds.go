@@ -109,6 +109,12 @@ func describeText(p *term.Page, k *apitypes.KindView) {
 	if len(k.Tasks) > 0 {
 		p.Linef("  tasks  %s", strings.Join(k.Tasks, " "))
 	}
+	if len(k.Broadcasts) > 0 {
+		p.Linef("  broadcasts  %s", strings.Join(k.Broadcasts, " "))
+	}
+	if len(k.PublicEvents) > 0 {
+		p.Linef("  public events  %s", strings.Join(k.PublicEvents, " "))
+	}
 	if k.ExpireAfter != "" {
 		p.Linef("  expires after %s without a command", term.ShortDuration(k.ExpireAfter))
 	}
@@ -120,6 +126,9 @@ func describeText(p *term.Page, k *apitypes.KindView) {
 		}
 		if m.Internal {
 			sort = "internal"
+		}
+		if m.Name == k.Join {
+			sort = "join"
 		}
 		rows = append(rows, []string{m.Name, sort, m.Request, m.Reply})
 	}

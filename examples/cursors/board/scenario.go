@@ -38,6 +38,9 @@ func (v *visits) step(c scenario.Client) error {
 		tab.Drop()
 	case 2, 3:
 		tab.Reconnect()
+	case 4:
+		_, err := Notes.Call(c.Context(), c, v.board.Key, &pb.Empty{})
+		return err
 	default:
 		_, err := Pin.Call(c.Context(), c.As(user), v.board.Key, &pb.PinRequest{Text: "hello", At: &pb.Point{X: c.Rand().Float32()}})
 		return err

@@ -127,7 +127,7 @@ func (m *Master) admitTurn(t *turn) {
 		b, problem = m.active.standIn(t, id, problem)
 	}
 	if problem == nil {
-		problem = misuse(c, method)
+		problem = misuse(c, b, method)
 	}
 	if problem == nil && messages.IsBuiltin(c.GetMethod()) {
 		if err := m.kinds.programs.builtins(); err != nil {
@@ -278,7 +278,7 @@ func (m *Master) endSend(id actors.ActorID, t *turn, why *messages.Rejection) {
 }
 
 // misuse returns the error for a method that cannot be called in this way, or nil.
-func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
+func misuse(c *messages.Call, b *actors.Behavior, method *actors.Method) *messages.Reply {
 	switch {
 	case c.GetQuery() && (method == nil || !method.Query):
 		return &messages.Reply{
@@ -286,7 +286,13 @@ func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 			Message: fmt.Sprintf("%s.%s is a command, but the call marks it as a query; the caller and this node have different contracts",
 				c.GetKind(), c.GetMethod()),
 		}
-	case method != nil && method.Internal && c.GetCause() == nil && c.GetClaims().GetAttachment() == nil: // only nodes attach
+	case method == nil || !method.Internal || c.GetCause() != nil || c.GetClaims().GetAttachment() != nil: // only nodes attach
+	case method == b.JoinMethod():
+		return &messages.Reply{
+			Code:    messages.Code_CODE_INVALID,
+			Message: fmt.Sprintf("%s is internal: it runs when a client joins over a WebSocket (docs/concepts/presence.md)", method),
+		}
+	default:
 		return &messages.Reply{
 			Code:    messages.Code_CODE_INVALID,
 			Message: fmt.Sprintf("%s is internal: only sends, timers and the results of tasks can call it", method),

@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -138,6 +140,8 @@ func (ts *Tickets) checkMethod(kinds []string, method string) (p *httpio.Problem
 		switch m, unknown := ts.Kinds.Callable(kind, method, false); {
 		case k != nil && k.Behavior.PublicEvents()[method] != nil:
 			return nil
+		case unknown != nil && k != nil:
+			p = cmp.Or(p, httpio.NotFound(httpio.Unknown("method", method, kind+" has", grantable(k))))
 		case unknown != nil:
 			p = cmp.Or(p, httpio.NotFound(unknown))
 		case m.Internal && m.Method != k.Behavior.JoinMethod():
@@ -147,6 +151,15 @@ func (ts *Tickets) checkMethod(kinds []string, method string) (p *httpio.Problem
 		}
 	}
 	return p
+}
+
+// grantable returns the names that a ticket for a kind can have among its methods.
+func grantable(k *dispatch.Kind) []string {
+	names := slices.Concat(k.Callable, slices.Sorted(maps.Keys(k.Behavior.PublicEvents())))
+	if join := k.Behavior.JoinMethod(); join != nil {
+		names = append(names, join.Name)
+	}
+	return names
 }
 
 // readTicket returns the valid ticket that a request describes.
