@@ -138,3 +138,9 @@ func TestGeneratedRequestsJoinAndLeave(t *testing.T) {
 		t.Errorf("got %s; want the panic of a departure", r)
 	}
 }
+
+// In this seed, the log keeps refusing an entry. A master that resumed at once would never let time pass.
+func TestRefusedProposalWaitsForTheNextTick(t *testing.T) {
+	cfg, body := stageHalls(955)
+	Test(t, cfg, body)
+}

@@ -80,9 +80,10 @@ func (m *Master) proposeBatch(b *batch) bool {
 		m.env.Reached("raft refused a proposal")
 		m.env.Logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.pipeline.queue = append([]*batch{b}, m.pipeline.queue...)
-		m.stepsAt = m.env.Tick + 1
+		if m.state.Applied >= m.log.LastIndex() { // no entry to wait for
+			m.resumeTick = m.env.Tick + 1
+		}
 		m.resetUntil(m.log.LastIndex())
-		m.resume()
 		return false
 	}
 	for _, a := range b.answers {

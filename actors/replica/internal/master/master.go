@@ -65,9 +65,9 @@ type Master struct {
 
 	// resumeAt is the entry that ends shared.BlockResetting.
 	resumeAt uint64
-	// stepsAt is the tick from which tasks may take steps again after a refused proposal. A loaded task
-	// is ready at once, so the master would otherwise spin for as long as the log refuses.
-	stepsAt uint64
+	// resumeTick is the first tick for that after a refused proposal. Loaded tasks and returned requests
+	// are ready at once, so the master would otherwise spin for as long as the log refuses.
+	resumeTick uint64
 	// reloadAt is the tick at which to load again, because damaged rows prevented the last load; 0 if they did not.
 	reloadAt uint64
 	// servedAt is the steady clock's time of the newest tick at which the master served.

@@ -145,7 +145,7 @@ func (m *Master) resetUntil(index uint64) {
 
 // resume ends the wait of resetUntil once the entry is applied.
 func (m *Master) resume() {
-	if m.mode.Is(shared.BlockResetting) && m.state.Applied >= m.resumeAt {
+	if m.mode.Is(shared.BlockResetting) && m.state.Applied >= m.resumeAt && m.env.Tick >= m.resumeTick {
 		m.mode.Set(shared.BlockResetting, false)
 		m.env.Reached("a master recovered from a refused proposal")
 		m.load()

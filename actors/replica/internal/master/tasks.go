@@ -23,7 +23,7 @@ func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaitin
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {
 	m.runner.startBehindTasks()
-	if m.mode.Allows(shared.ActivityBackground) && m.env.Tick >= m.stepsAt {
+	if m.mode.Allows(shared.ActivityBackground) {
 		m.tasks.Advance(m.takeStep)
 	}
 }
