@@ -113,7 +113,7 @@ func (q *liveQuery) writeValue(v *hub.Value) (err error) {
 	}
 	if err == nil {
 		q.known = message.Digest
-		q.socket.writeWithReply(q.id, message, reply)
+		q.socket.writeWithReply(q.id, encode(message), reply)
 	}
 	return err
 }

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/gobwas/ws"
@@ -27,6 +29,19 @@ type result struct {
 	*apitypes.BatchResult
 }
 
+// decoder reads one message after another. It is reused only after it has read a whole one.
+type decoder struct {
+	*json.Decoder
+	source bytes.Reader
+}
+
+var decoders = sync.Pool{New: func() any { //nolint:gochecknoglobals // a cache
+	d := &decoder{}
+	d.Decoder = json.NewDecoder(&d.source)
+	d.DisallowUnknownFields()
+	return d
+}}
+
 // decode reads a message. An unknown field is an error, because it may be a misspelled idempotency key. With an error, the
 // request has the fields that could be read.
 func decode(text []byte) (*apitypes.SocketRequest, error) {
@@ -34,13 +49,20 @@ func decode(text []byte) (*apitypes.SocketRequest, error) {
 	if !utf8.Valid(text) { // the decoder would replace bytes, and so name another actor
 		return in, ws.ProtocolError("a message is not valid UTF-8")
 	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
+	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // the decoder reads other values up to the end of its source
+		return in, ws.ProtocolError("a message is not a JSON object")
+	}
+	d := decoders.Get().(*decoder)
+	d.source.Reset(bytes.TrimRight(text, " \t\r\n"))
+	end := d.InputOffset() + d.source.Size()
 	if err := d.Decode(in); err != nil {
 		return in, ws.ProtocolError("a message is malformed: " + strings.TrimPrefix(err.Error(), "json: "))
 	}
-	if len(bytes.TrimSpace(text[d.InputOffset():])) > 0 {
+	if d.InputOffset() < end {
 		return in, ws.ProtocolError("a message has more than one JSON object")
+	}
+	if len(text) < allowance {
+		decoders.Put(d)
 	}
 	return in, nil
 }
@@ -142,15 +164,38 @@ func (sk *socket) writeResults() {
 		if len(reply) > allowance {
 			defer sk.out.countUnread(2 * len(reply))() // its binary form stays too
 		}
-		sk.writeWithReply(id, result{apitypes.SocketResult, r}, reply)
+		sk.writeWithReply(id, resultText(r), reply)
 	})
+}
+
+// resultText encodes a result. Package json would grow the stack of each writer, so it gets only the unusual ones.
+func resultText(r *apitypes.BatchResult) []byte {
+	if r.Error != nil || r.Replayed || r.LagMillis != 0 || r.Traceparent != "" {
+		return encode(result{apitypes.SocketResult, r})
+	}
+	const usualBytes = 128
+	text := append(make([]byte, 0, usualBytes), `{"type":"`+apitypes.SocketResult+`"`...)
+	text = appendNumber(text, `,"status":`, uint64(r.Status))
+	text = appendField(text, `,"node":`, r.Node)
+	text = appendNumber(text, `,"partition":`, r.Partition)
+	text = appendNumber(text, `,"term":`, r.Term)
+	text = appendNumber(text, `,"index":`, r.Index)
+	text = appendNumber(text, `,"version":`, r.Version)
+	return append(text, '}')
+}
+
+// appendNumber is appendField for a number.
+func appendNumber(text []byte, start string, value uint64) []byte {
+	if value == 0 {
+		return text
+	}
+	return strconv.AppendUint(append(text, start...), value, 10)
 }
 
 var replyField, objectEnd = []byte(`,"reply":`), []byte("}")
 
 // writeWithReply writes a message without copying its reply, which is a line of JSON or nil.
-func (sk *socket) writeWithReply(id uint64, message any, reply []byte) {
-	text := encode(message)
+func (sk *socket) writeWithReply(id uint64, text, reply []byte) {
 	if reply == nil {
 		sk.out.message(id, text)
 		return

@@ -42,6 +42,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/internal/presence"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -185,6 +186,7 @@ func (s *Server) start(conn net.Conn, buffered *bufio.Reader, r *http.Request, r
 	}
 	s.open[sk] = struct{}{}
 	s.cfg.Metrics.open.Inc()
+	protocol.LiveQueries.Add(1)
 	sk.start(bytes.Clone(early))
 	return true
 }
@@ -194,6 +196,7 @@ func (s *Server) remove(sk *socket) {
 	defer s.mu.Unlock()
 	delete(s.open, sk)
 	s.cfg.Metrics.open.Dec()
+	protocol.LiveQueries.Add(-1)
 	if s.draining && len(s.open) == 0 {
 		close(s.drained)
 	}
