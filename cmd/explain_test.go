@@ -45,7 +45,7 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
 	for _, code := range []string{
 		apitypes.CodeMethodNotAllowed, apitypes.CodeTooLarge, apitypes.CodeNotReady, apitypes.CodeInternal,
-		apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed,
+		apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed, apitypes.CodeNotMember,
 	} {
 		see(code, errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}}, ExitFailed))
 	}
