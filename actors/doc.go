@@ -175,8 +175,8 @@
 //   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].
 //   - Ask for an [Answer]. Publish to a [Topic] from [NewTopic]. Keep a [Derived] value from [NewDerived].
 //   - Watch actors: a [Notice] says [Gone], [Failing], [Recovered] or [Refused].
-//   - Serve connected clients: [Presence], [Rights], [Members], [Member], [MemberCount], a [Broadcast] from [NewBroadcast], and [PublicEvent].
-//     A [Departure] says [Closed], [TimedOut], [Revoked] or [Dismissed].
+//   - Serve connected clients: [Presence], [Rights], [Members], [Member], [MemberCount], a [Broadcast] from [NewBroadcast],
+//     and [PublicEvent]. A [Departure] says [Closed], [TimedOut], [Revoked] or [Dismissed].
 //   - Set timers, with options of the same type: [In], [At], [Every], [Cron], [Named], and [OnDowntime] with a
 //     [DowntimePolicy] such as [AtMost].
 //   - Define tasks: [Do], [DoWith] with a [TaskPolicy], [Limit] and [LimitBy] with a [TaskLimit], and [Reports]. Their
