@@ -96,6 +96,15 @@ func (b *Behavior) Activate(id ActorID, stored Stored, buckets Buckets) (*Activa
 
 // ActivateWith is for the engine: it is [Behavior.Activate] with a faster encoder of states.
 func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
+	a, err := b.load(encoder, id, stored, buckets)
+	if err == nil {
+		a.hook(b.activated)
+	}
+	return a, err
+}
+
+// load is ActivateWith without the hook.
+func (b *Behavior) load(encoder library.Encoder, id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	if id.Kind != b.kind {
 		return nil, invalidf("%s is not a %s", id, b.kind)
 	}
@@ -112,7 +121,6 @@ func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stor
 	if err := a.restore(stored); err != nil {
 		return nil, err
 	}
-	a.hook(b.activated)
 	return a, nil
 }
 

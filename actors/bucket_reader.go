@@ -86,6 +86,9 @@ func (r *bucketReader) unstored(k entry) (w write, known bool) {
 		}
 	}
 	w, known = r.activation.recent[k]
+	if known {
+		r.activation.recordRecent(k, w)
+	}
 	return w, known
 }
 
@@ -135,21 +138,23 @@ type keyedWrite struct {
 // over a scan may write too.
 func (r *bucketReader) recentInRange(bucket, low, high string) []keyedWrite {
 	var list []keyedWrite
-	add := func(k entry, w write) {
-		if k.bucket == bucket && k.key >= low && (high == "" || k.key < high) {
-			list = append(list, keyedWrite{k.key, w})
-		}
-	}
+	inRange := func(k entry) bool { return k.bucket == bucket && k.key >= low && (high == "" || k.key < high) }
 	var current map[entry]write
 	if r.turn != nil && r.turn.effects != nil {
 		current = r.turn.effects.writes
 	}
 	for k, w := range current {
-		add(k, w)
+		if inRange(k) {
+			list = append(list, keyedWrite{k.key, w})
+		}
 	}
 	for k, w := range r.activation.recent {
+		if !inRange(k) {
+			continue
+		}
+		r.activation.recordRecent(k, w)
 		if _, newer := current[k]; !newer {
-			add(k, w)
+			list = append(list, keyedWrite{k.key, w})
 		}
 	}
 	slices.SortFunc(list, func(a, b keyedWrite) int { return strings.Compare(a.key, b.key) })

@@ -169,7 +169,7 @@
 //     [Command], [Query], [Task] and [Bucket].
 //   - Define a [Behavior]: [Define] takes each [Option]. [On] and [Read] add handlers, [Index] an index, and [Schedule]
 //     a timer. See also [Internal], [Serve], [Version], [Upgrade], [ExpireAfter], [IdleAfter], [OnActivate],
-//     [OnPassivate], and the limits above.
+//     [OnPassivate], [KeepInputs], and the limits above.
 //   - Write handlers: [Tx], [View], [Reject], [ActorID] and [Caller]. Helpers can take a [Turn] or a [Reader]. Keys
 //     have [ValidateKey], [ValidateKind], [OrderedKey] and [KeyNumber]. [StartSpan] adds a [Span] to a trace.
 //   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].

@@ -120,6 +120,8 @@ type Effects struct {
 	Stopped []library.StoppedTask
 	// Spans is nil except in turns of workflows that belong to a trace. It is for the engine.
 	Spans *library.Spans
+	// Sample is an encoded messages.TurnSample for the log; see [KeepInputs]. The engine sets it.
+	Sample []byte
 }
 
 // CanceledTask is for the engine: it identifies a task within its actor; see [TaskInfo].

@@ -1,10 +1,8 @@
 package actors
 
 import (
-	"bytes"
 	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -79,6 +77,10 @@ type entry struct{ bucket, key string }
 type write struct {
 	value   []byte
 	deleted bool
+}
+
+func (w write) of(k entry) *messages.BucketWrite {
+	return &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.deleted}
 }
 
 // pending returns the turn's effects, and allocates them on first use.
@@ -156,21 +158,21 @@ func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	if len(p.writes) == 0 {
 		return
 	}
-	e.Buckets = make([]*messages.BucketWrite, 0, len(p.writes))
 	if len(a.recent) == 0 {
 		a.recent = p.writes
 	} else {
 		maps.Copy(a.recent, p.writes)
 	}
-	for k, w := range p.writes {
-		e.Buckets = append(e.Buckets, &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.deleted})
+	e.Buckets = sortedWrites(p.writes)
+}
+
+func sortedWrites(writes map[entry]write) []*messages.BucketWrite {
+	list := make([]*messages.BucketWrite, 0, len(writes))
+	for k, w := range writes {
+		list = append(list, w.of(k))
 	}
-	slices.SortFunc(e.Buckets, func(x, y *messages.BucketWrite) int {
-		if c := strings.Compare(x.GetBucket(), y.GetBucket()); c != 0 {
-			return c
-		}
-		return bytes.Compare(x.GetKey(), y.GetKey())
-	})
+	slices.SortFunc(list, library.CompareEntries)
+	return list
 }
 
 // Emit publishes an event to the watchers of the actor and of its kind. Events are stored with

@@ -83,7 +83,7 @@ func (c Topic[M]) Publish(tx Turn, msg M) {
 	t.addMessage(len(payload) + len(c.name)).published = true
 	payload = t.encodeOwn(&messages.TopicMessage{Payload: payload})
 	t.addSend(&messages.Send{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicPublish, Payload: payload})
-	if t.from.Kind == "" && t.activation.host != nil {
+	if h := t.activation.host; t.from.Kind == "" && h != nil && !h.Repeats {
 		t.ask(&protocol.Ask{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicRoom})
 	}
 }

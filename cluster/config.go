@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -25,6 +27,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -168,8 +171,8 @@ type Config struct {
 	// OIDCCAFile has CAs in PEM to trust for the OIDC issuers of AccessFile. Default: only
 	// those of the system.
 	OIDCCAFile string
-	// AuditLog is the file that records administrative actions and rejected requests, if there
-	// is an AccessFile. Default: audit.log in Dir; without Dir, the node's log.
+	// AuditLog is the file that records administrative actions and rejected requests. Default: audit.log in
+	// Dir; without Dir, the node's log if there is an AccessFile.
 	AuditLog string
 	// Insecure allows non-loopback listeners without the three settings above. Every
 	// machine that reaches such a node can read and change everything. Default off.
@@ -240,6 +243,9 @@ type Config struct {
 	EventListener *EventListener
 	// Version is the version of the program, for status and logs. Default: none.
 	Version string
+	// Release names the application's release in the status, metrics and histories: up to 64 letters, digits and
+	// characters of ._+-/:@. Default: the program's tag or commit, or a checksum of its file.
+	Release string
 	// Logger is the logger for the node's events. Default: slog.Default.
 	Logger *slog.Logger
 	// AllowChaos lets every client inject faults into this node's links, disk and clock; see
@@ -294,6 +300,10 @@ func (c Config) WithDefaults() (Config, error) {
 	c.GossipListen = cmp.Or(c.GossipListen, withHost(host, DefaultGossipListen))
 	if c.Expect == 0 && len(c.Join) == 0 {
 		c.Expect = 1
+	}
+	c.Release = strings.TrimSpace(c.Release)
+	if c.Release == "" {
+		c.Release = machine.Release()
 	}
 	c.Works = cmp.Or(c.Works, 256)
 	c.Workers = cmp.Or(c.Workers, 1024)
@@ -426,7 +436,7 @@ func (c Config) check() error {
 		return errors.New("AccessFile (--access-file) needs certificates (APITLS, " +
 			"--certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
 	}
-	if err := c.checkMasterZones(); err != nil {
+	if err := cmp.Or(c.checkMasterZones(), checkRelease(c.Release)); err != nil {
 		return err
 	}
 	if err := checkAdvertise(c.Advertise); err != nil {
@@ -485,4 +495,15 @@ func (p *port) check(insecure bool) error {
 // addresses of the machine.
 func isLoopback(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}
+
+// releaseName needs no quotes in a shell, and does not look like a flag.
+var releaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+/:@-]*$`)
+
+func checkRelease(name string) error {
+	if len(name) > machine.ReleaseBytesMax || !releaseName.MatchString(name) {
+		return fmt.Errorf("the Release (--release) %.80q must have up to %d letters, digits and characters of ._+-/:@, "+
+			"and start with a letter or digit", name, machine.ReleaseBytesMax)
+	}
+	return nil
 }

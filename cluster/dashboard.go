@@ -7,9 +7,23 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/overview"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
+
+// openActivity prepares the counts of turns, and the record of the node's load and releases.
+func (p *parts) openActivity() {
+	p.turns = turnwatch.New(p.cfg.Behaviors)
+	p.activity = activity.Open(activity.Config{
+		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release, Calls: p.callStats, Turns: p.turnStats, Logger: p.logger,
+	}, p.started)
+}
+
+func (p *parts) callStats() []api.CallStats { return p.server.CallStats() }
+
+func (p *parts) turnStats() []api.CallStats { return activity.TurnStats(p.turns) }
 
 // openFeed creates the live data of the dashboard. The feed uses the server only once it has viewers.
 func (p *parts) openFeed(o *opening) {
@@ -20,7 +34,8 @@ func (p *parts) openFeed(o *opening) {
 		Masterships: p.history.Masterships.List, Timeline: o.timeline.Events, LastLoss: p.history.Journal.LastLoss,
 		Revision: func() uint64 { return p.history.Revision() + p.audit.Revision() },
 		Usage:    func() (api.Histogram, uint64) { return metrics.Usage(p.store) },
-		Calls:    func() []api.CallStats { return p.server.CallStats() },
+		Calls:    p.callStats,
+		Turns:    p.turnStats,
 		Tasks:    p.attempts.Stats,
 		Sockets:  func() (int, int) { return p.server.Connections() },
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {

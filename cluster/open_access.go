@@ -19,23 +19,21 @@ const (
 	accessHistoryFile = "access-history.json"
 )
 
-// openAccess reads the access file and opens the audit log. Without roles, the log is only in
-// memory, for the dashboard.
+// openAccess opens the audit log and reads the access file.
 func (p *parts) openAccess() (err error) {
-	if p.cfg.AccessFile == "" {
-		if err := checkNoRoles(p.cfg.Dir); err != nil {
-			return err
-		}
-		p.audit, err = access.OpenAuditLog("", slog.New(slog.DiscardHandler))
-		return err
-	}
-	name := p.cfg.AuditLog
+	name, logger := p.cfg.AuditLog, p.logger
 	if name == "" && p.cfg.Dir != "" {
 		name = filepath.Join(p.cfg.Dir, auditFile)
 	}
-	p.audit, err = access.OpenAuditLog(name, p.logger)
+	if name == "" && p.cfg.AccessFile == "" {
+		logger = slog.New(slog.DiscardHandler) // the entries stay in memory, for the dashboard
+	}
+	p.audit, err = access.OpenAuditLog(name, logger)
 	if err != nil {
 		return err
+	}
+	if p.cfg.AccessFile == "" {
+		return checkNoRoles(p.cfg.Dir)
 	}
 	cfg := access.Config{File: p.cfg.AccessFile, OIDCCAFile: p.cfg.OIDCCAFile, Logger: p.logger}
 	cfg.IsNode = func(cert *x509.Certificate) bool { return trust.IsMember(p.members.Table(), p.self.GetName(), cert) }

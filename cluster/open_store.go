@@ -68,8 +68,8 @@ func (p *parts) identify(table *messages.Table) {
 	p.self = &messages.Member{
 		NodeId: id.GetNodeId(), Name: name, Boot: id.GetBoot(),
 		Zone: p.cfg.Zone, Weight: p.cfg.Weight, Loops: p.cfg.groupLoops(), Version: p.cfg.Version,
-		MasterZones: p.cfg.masterZones(),
-		Level:       p.cfg.featureLevel(), StoreId: id.GetStoreId(),
+		MasterZones: p.cfg.masterZones(), Release: p.cfg.Release,
+		Level: p.cfg.featureLevel(), StoreId: id.GetStoreId(),
 	}
 	p.logger = p.logger.With("node", name)
 	if cert := p.trust.Certificate(); cert != nil && cert.VerifyHostname(id.GetNodeId()) != nil && cert.VerifyHostname(name) != nil {

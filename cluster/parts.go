@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/backend"
 	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
@@ -37,6 +38,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/tracing"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/memory"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -68,6 +70,8 @@ type parts struct {
 	workers      *runner.Workers
 	crashFiles   *crashfile.Files
 	attempts     *metrics.Attempts
+	turns        *turnwatch.Node
+	activity     *activity.Recorder
 	cancelTasks  context.CancelCauseFunc
 	stats        status.Stats
 	engine       *node.Node
@@ -82,7 +86,7 @@ type parts struct {
 	mounted *backend.Mount
 	client  *client.Client
 
-	followingKeys, sharing, watchingCertificates *routine
+	followingKeys, sharing, watchingCertificates, recordingActivity *routine
 	// listener is set when all parts run, if the config has an EventListener.
 	listener atomic.Pointer[listener]
 }

@@ -74,7 +74,7 @@ func startOnce(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) 
 		go l.queue.Run()
 	}
 	n.logMemory()
-	n.logger.Info("node started", "cluster", n.store.ClusterID(), "boot", n.self.GetBoot(),
+	n.logger.Info("node started", "cluster", n.store.ClusterID(), "boot", n.self.GetBoot(), "release", n.self.GetRelease(),
 		"api", n.Addr(), "peer", n.PeerAddr(), "gossip", n.GossipAddr())
 	return n, nil
 }

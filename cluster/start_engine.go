@@ -35,6 +35,7 @@ func (p *parts) startEngine(o *opening) error {
 	}
 	p.workers = runner.NewWorkers(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
+	p.openActivity()
 	cfg := p.engineConfig(o, loops, awake)
 	tasks := &taskClient{}
 	cfg.TaskClient = tasks
@@ -63,7 +64,7 @@ func (p *parts) startEngine(o *opening) error {
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
-		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects,
+		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activity.Alerts,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{
@@ -133,6 +134,7 @@ func (p *parts) engineConfig(o *opening, loops []*loop.Loop, awake chan<- struct
 		Observer: node.Observer{
 			Replica: p.cfg.observe, Supervisor: p.stats.Supervised, RingOwner: p.stats.OwnerActed, Panicked: p.stats.Panicked,
 			Subscription: func(key string) { p.delivery.Wake(key) }, TaskAttempt: p.attempts.Ended, Broadcast: p.relay.Publish,
+			Turns: p.turns,
 		},
 	}
 	if dev := p.cfg.devClock; dev != nil {

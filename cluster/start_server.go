@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/backend"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
@@ -32,6 +33,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 
 		Dashboard: p.feed, Masterships: p.history.Masterships.List, Timeline: o.timeline.Events,
 		Tasks: p.status.Tasks, Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
+		Sampler: &p.turns.Sampler, Release: p.cfg.Release,
 	}
 	if p.cfg.AllowChaos {
 		cfg.TrustCallers = p.cfg.DebugTrustCallers
@@ -48,6 +50,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		return err
 	}
 	p.server = server
+	p.recordingActivity = startRoutine(p.activity.Run)
 	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
 		share := trust.NewShare(p.trust, p.members.Others, p.logger)
@@ -80,7 +83,7 @@ func (p *parts) operations() *backend.Operations {
 func (p *parts) measured() *metrics.Config {
 	return &metrics.Config{
 		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Loops: p.runner,
-		Workers: p.workers, Attempts: p.attempts,
+		Workers: p.workers, Attempts: p.attempts, Turns: p.turns,
 		Stats: &p.stats, Status: p.status, Masterships: &p.history.Masterships, TLS: p.trust, Certificates: p.certificates,
 		Behaviors: p.cfg.Behaviors, Directory: p.client,
 	}
@@ -93,6 +96,7 @@ func (p *parts) routes(o *opening) map[string]http.Handler {
 		Status: p.status.Status, Logger: p.logger,
 	})
 	maps.Copy(all, timeline.Routes(o.timeline.Own))
+	maps.Copy(all, (&activity.Reader{Own: p.activity, Others: p.members.Others, Get: o.others.Get}).Routes())
 	maps.Copy(all, p.delivery.Routes())
 	maps.Copy(all, p.backups.Routes())
 	maps.Copy(all, p.cfg.devClock.Routes())

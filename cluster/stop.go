@@ -139,6 +139,7 @@ func (p *parts) close(killed bool) error {
 		p.history.Journal.Close()
 	}
 	p.sharing.stop()
+	p.recordingActivity.stop()
 	if p.engine != nil {
 		p.feed.Close()
 		p.delivery.Close()

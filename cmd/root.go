@@ -116,6 +116,7 @@ func (a *app) addCommands(root *cobra.Command) {
 	group("Run", a.nodeCommand(), a.configCommand(), securitycmd.JoinToken(env))
 	group("Inspect", inspectcmd.Status(env), inspectcmd.Dashboard(env), a.doctorCommand(), a.debugCommand(), inspectcmd.Probe(env),
 		inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env), inspectcmd.Events(env), inspectcmd.Tree(env),
+		inspectcmd.Releases(env),
 		actorcmd.Tasks(env), actorcmd.Topics(env), actorcmd.Erasures(env))
 	group("Operate", actorcmd.Failing(env), operatecmd.Pause(env), operatecmd.Resume(env), operatecmd.Rebalance(env),
 		operatecmd.Upgrade(env), backup, operatecmd.Restore(env), operatecmd.Recover(env))

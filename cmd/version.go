@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // version is the version of this source. Nodes exchange it for display.
@@ -37,10 +38,13 @@ type versionView struct {
 	// ringmaster.
 	Program        string `json:"program,omitempty"`
 	ProgramVersion string `json:"program_version,omitempty"`
+	// Release is the name that nodes of this program have without --release.
+	Release string `json:"release"`
 }
 
 func newVersionView() versionView {
 	v := versionView{Version: version, Commit: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	v.Release = machine.Release()
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		info = &debug.BuildInfo{}
@@ -48,13 +52,13 @@ func newVersionView() versionView {
 	own := strings.TrimSuffix(reflect.TypeFor[app]().PkgPath(), "/cmd")
 	if info.Main.Path != own && info.Main.Path != "" {
 		v.Program = info.Path
-		v.ProgramVersion = term.SourceCommit(info, info.Main.Path)
+		v.ProgramVersion = machine.SourceCommit(info, info.Main.Path)
 	}
 	if v.Commit == "" {
-		v.Commit = term.SourceCommit(info, own)
+		v.Commit = machine.SourceCommit(info, own)
 	}
 	if hash := strings.TrimSpace(archived); v.Commit == "" && !strings.HasPrefix(hash, "$") {
-		v.Commit = term.ShortHash(hash)
+		v.Commit = machine.ShortHash(hash)
 	}
 	return v
 }
@@ -71,7 +75,7 @@ func versionCommand(env *cli.Env) *cobra.Command {
 			return env.Print(&out, v, func(p *term.Page) {
 				p.Linef("ringmaster %s (commit %s, %s, %s)", v.Version, cmp.Or(v.Commit, "unknown"), v.Go, v.Platform)
 				if v.Program != "" {
-					p.Linef("%s (commit %s)", v.Program, cmp.Or(v.ProgramVersion, "unknown"))
+					p.Linef("%s (commit %s), release %s", v.Program, cmp.Or(v.ProgramVersion, "unknown"), v.Release)
 				}
 			}, func() []string { return []string{fmt.Sprint(v.Version)} })
 		},

@@ -382,6 +382,9 @@ type Entry struct {
 	// The log splits after this entry, which has no other effects: each of these partitions
 	// becomes the first of a new group. Sorted. Written from level 2 on.
 	Split []uint64 `protobuf:"varint,7,rep,packed,name=split,proto3" json:"split,omitempty"`
+	// The application's release that the master of this term runs. To save space, only some entries have it: the first of a
+	// term, the first after a backup, and then one for every few dozen turns. Written from level 5 on.
+	Release string `protobuf:"bytes,8,opt,name=release,proto3" json:"release,omitempty"`
 	// The answers to the turns are stored with Answer.actor. Set from level 3 on.
 	TagsAnswers   bool `protobuf:"varint,130,opt,name=tags_answers,json=tagsAnswers,proto3" json:"tags_answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -472,6 +475,13 @@ func (x *Entry) GetSplit() []uint64 {
 		return x.Split
 	}
 	return nil
+}
+
+func (x *Entry) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
 }
 
 func (x *Entry) GetTagsAnswers() bool {
@@ -804,6 +814,8 @@ type Turn struct {
 	// For the history of an actor: the queries that the turn asked, as KIND.METHOD, separated by spaces. It names no keys,
 	// which an erasure could not reach. Written from level 5 on.
 	Asked string `protobuf:"bytes,32,opt,name=asked,proto3" json:"asked,omitempty"`
+	// An encoded TurnSample, if the kind keeps its inputs. Written from level 5 on.
+	Sample []byte `protobuf:"bytes,33,opt,name=sample,proto3" json:"sample,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
 	// IDs of the actor's earlier tasks that the turn stopped; see Work.stopped. Written from level 4 on.
@@ -1010,6 +1022,13 @@ func (x *Turn) GetAsked() string {
 		return x.Asked
 	}
 	return ""
+}
+
+func (x *Turn) GetSample() []byte {
+	if x != nil {
+		return x.Sample
+	}
+	return nil
 }
 
 func (x *Turn) GetCanceledTasks() []uint64 {
@@ -5465,7 +5484,9 @@ type Member struct {
 	// The number of loops that run its groups; 0: the one loop of the node does.
 	Loops uint32 `protobuf:"varint,14,opt,name=loops,proto3" json:"loops,omitempty"`
 	// Its setting of the zones where masters belong, the best first. The list of most members applies.
-	MasterZones   []string `protobuf:"bytes,15,rep,name=master_zones,json=masterZones,proto3" json:"master_zones,omitempty"`
+	MasterZones []string `protobuf:"bytes,15,rep,name=master_zones,json=masterZones,proto3" json:"master_zones,omitempty"`
+	// The application's release. Older programs do not set it.
+	Release       string `protobuf:"bytes,16,opt,name=release,proto3" json:"release,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5605,6 +5626,13 @@ func (x *Member) GetMasterZones() []string {
 	return nil
 }
 
+func (x *Member) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
 // Assignment lists the nodes that hold one partition.
 type Assignment struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -5727,7 +5755,7 @@ const file_log_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12(\n" +
 	"\x05abort\x18\xa0\x01 \x01(\x0e2\x11.ringmaster.AbortR\x05abort\x12\x17\n" +
-	"\x06origin\x18\xaa\x01 \x01(\aR\x06origin\"\xc0\x02\n" +
+	"\x06origin\x18\xaa\x01 \x01(\aR\x06origin\"\xda\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
@@ -5736,7 +5764,8 @@ const file_log_proto_rawDesc = "" +
 	"\tdelivered\x18\x04 \x03(\v2\x15.ringmaster.DeliveredR\tdelivered\x121\n" +
 	"\arestore\x18\x05 \x01(\v2\x17.ringmaster.RestoreStepR\arestore\x12\x12\n" +
 	"\x04leap\x18\x06 \x01(\x03R\x04leap\x12\x14\n" +
-	"\x05split\x18\a \x03(\x04R\x05split\x12\"\n" +
+	"\x05split\x18\a \x03(\x04R\x05split\x12\x18\n" +
+	"\arelease\x18\b \x01(\tR\arelease\x12\"\n" +
 	"\ftags_answers\x18\x82\x01 \x01(\bR\vtagsAnswers\"\xcb\x01\n" +
 	"\vRestoreStep\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x14\n" +
@@ -5759,7 +5788,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xce\b\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xe6\b\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5783,7 +5812,8 @@ const file_log_proto_rawDesc = "" +
 	"durationUs\x12\x16\n" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
 	"\x06offset\x18\x1f \x01(\rR\x06offset\x12\x14\n" +
-	"\x05asked\x18  \x01(\tR\x05asked\x12%\n" +
+	"\x05asked\x18  \x01(\tR\x05asked\x12\x16\n" +
+	"\x06sample\x18! \x01(\fR\x06sample\x12%\n" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +
@@ -6163,7 +6193,7 @@ const file_log_proto_rawDesc = "" +
 	"\fApprovedPlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x128\n" +
-	"\vassignments\x18\x03 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"\x9b\x03\n" +
+	"\vassignments\x18\x03 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"\xb5\x03\n" +
 	"\x06Member\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -6181,7 +6211,8 @@ const file_log_proto_rawDesc = "" +
 	"\x04life\x18\f \x01(\x06R\x04life\x12!\n" +
 	"\fnewest_level\x18\r \x01(\rR\vnewestLevel\x12\x14\n" +
 	"\x05loops\x18\x0e \x01(\rR\x05loops\x12!\n" +
-	"\fmaster_zones\x18\x0f \x03(\tR\vmasterZones\"\xfa\x01\n" +
+	"\fmaster_zones\x18\x0f \x03(\tR\vmasterZones\x12\x18\n" +
+	"\arelease\x18\x10 \x01(\tR\arelease\"\xfa\x01\n" +
 	"\n" +
 	"Assignment\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x126\n" +

@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -185,6 +186,8 @@ type Observer struct {
 	TaskAttempt func(kind, name, outcome string, took time.Duration)
 	// Broadcast receives the broadcasts of committed turns.
 	Broadcast func(*messages.Broadcast)
+	// Turns counts and samples turns, on the goroutines of their handlers.
+	Turns *turnwatch.Node
 	// Panicked receives the stacks of handlers that panicked.
 	Panicked    func(id actors.ActorID, stack []byte)
 	Coordinator func(coordinator.Event)

@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -136,13 +138,21 @@ func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest)
 	})
 	switch {
 	case !known:
+		if release := member.GetRelease(); release != "" && !slices.Contains(protocol.ReleasesOf(table), release) {
+			emit(tx, protocol.DeployEvent, member.GetName(), nil, "%s joins with the new release %s", member.GetName(), release)
+		}
 		table.Members = slices.Insert(table.Members, at, member)
 		setBlank(table, member.GetNodeId(), true)
 		emit(tx, MemberJoined, member.GetName(), nil, "%s joined as node %s", member.GetName(), member.GetNodeId())
 	case proto.Equal(table.Members[at], member) || isOutdated(member, table.Members[at]):
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	default:
-		restartUpgradeWait(table, table.GetMembers()[at], member)
+		before := table.GetMembers()[at]
+		restartUpgradeWait(table, before, member)
+		if member.GetRelease() != before.GetRelease() && member.GetBoot() != before.GetBoot() {
+			emit(tx, protocol.DeployEvent, member.GetName(), nil, "%s runs release %s instead of %s",
+				member.GetName(), cmp.Or(member.GetRelease(), "unknown"), cmp.Or(before.GetRelease(), "an unknown one"))
+		}
 		table.Members[at] = member
 	}
 	if other != nil {

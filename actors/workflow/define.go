@@ -88,8 +88,12 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	if d.behavior.ExpireAfter() > 0 {
 		d.fail("actors.ExpireAfter would delete runs that wait; use workflow.Retention for those that have ended")
 	}
+	if d.behavior.Hints().KeepsInputs {
+		d.fail("actors.KeepInputs is for 'actor undo', which cannot change runs")
+	}
 	var result Out
 	*d.behavior.Hints() = library.Hints{
+		CachedBuckets:    journal.Parts(),
 		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save

@@ -50,6 +50,9 @@ type Entry struct {
 	Result string `json:"result"`
 	// Cause is the reason for a rejection or failure.
 	Cause string `json:"cause,omitempty"`
+	// Repair is the ID of the action's repair, if any. Actors is then the number of its actors in this entry.
+	Repair string `json:"repair,omitempty"`
+	Actors int    `json:"actors,omitempty"`
 	// Omitted counts the rejections before this entry that were not recorded.
 	Omitted int `json:"omitted,omitempty"`
 }

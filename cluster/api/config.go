@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,6 +43,9 @@ type Config struct {
 	// Forward carries requests for kinds that only other nodes serve. Nil: such requests
 	// fail.
 	Forward http.RoundTripper
+	// Sampler supplies turns to rehearsals, and Release names the release that runs them. Nil: the path does not exist.
+	Sampler *turnwatch.Sampler
+	Release string
 	// Relay carries broadcasts between nodes. Nil: they stay on this node.
 	Relay sockets.Relay
 	// AwaitRestore lets no client join an actor until a backup was restored.

@@ -278,6 +278,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
 		&admin.Pause{Engine: cfg.Engine, Change: cfg.PauseWork, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
+		&admin.Samples{Sampler: cfg.Sampler, Release: cfg.Release, Watches: p.watches, Callers: p.callers, Audit: cfg.Audit},
 		&admin.Topics{Reader: p.reader, Names: p.names, Timeout: callTimeout},
 		&admin.Erasures{
 			Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Table: cfg.Engine.Table, Purger: purger,

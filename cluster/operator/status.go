@@ -171,6 +171,9 @@ func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[s
 	c.successors = successors(first.Members, views)
 	waiting := c.waitingForName()
 	for _, m := range first.Members {
+		if v := views[m.NodeID]; v != nil {
+			m.Release = v.Release
+		}
 		gone := slices.ContainsFunc(newest.Former, func(f apitypes.FormerStatus) bool { return f.NodeID == m.NodeID })
 		if gone && m.State == "alive" {
 			c.StillRun = append(c.StillRun, m.Name)

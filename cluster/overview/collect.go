@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -232,16 +233,17 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 	for i := range merged.Members {
 		m := &merged.Members[i]
 		out := Member{
-			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State,
+			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State, Release: m.Release,
 			Since: m.Since.UTC().Truncate(time.Millisecond), Standing: m.Standing,
 			StandingSince: m.StandingSince, StandingReason: m.StandingReason, APIAddress: m.APIAddress, Version: m.Version,
-			RTTMillis: threeDigits(m.RTTMillis), Masters: masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
+			RTTMillis: activity.ThreeDigits(m.RTTMillis),
+			Masters:   masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
 		}
 		if r := reports[m.NodeID]; r != nil {
 			out.Answers = true
 			out.Started = r.Status.Started.UTC().Truncate(time.Millisecond)
 			out.MemoryBytes = rounded(r.MemoryBytes)
-			out.FsyncP99Millis = threeDigits(c.traffic.fsync(m.NodeID, 0.99))
+			out.FsyncP99Millis = activity.ThreeDigits(c.traffic.fsync(m.NodeID, 0.99))
 			out.Sockets, out.Memberships = r.Sockets, r.Memberships
 		}
 		list = append(list, out)

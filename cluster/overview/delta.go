@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"math"
 	"math/bits"
 	"reflect"
 	"slices"
@@ -68,17 +67,4 @@ func (p *Partition) equal(o *Partition) bool {
 func rounded(bytes uint64) uint64 {
 	drop := max(bits.Len64(bytes)-4, 0)
 	return bytes >> drop << drop
-}
-
-// threeDigits rounds to three digits.
-func threeDigits(v float64) float64 {
-	if v == 0 || math.IsInf(v, 0) || math.IsNaN(v) {
-		return 0
-	}
-	unit := math.Pow(10, math.Floor(math.Log10(math.Abs(v)))-2)
-	if unit < 1 {
-		per := math.Round(1 / unit)
-		return math.Round(v*per) / per
-	}
-	return math.Round(v/unit) * unit
 }

@@ -27,6 +27,8 @@ type Config struct {
 	Calls func() []apitypes.CallStats
 	// Tasks returns the attempts of tasks that ended at this node; it may be nil.
 	Tasks func() []apitypes.CallStats
+	// Turns returns the turns that ended at this node; it may be nil.
+	Turns func() []apitypes.CallStats
 	// Sockets counts the open WebSockets of this node and their memberships; it may be nil.
 	Sockets func() (open, memberships int)
 	// Masterships returns the changes of masters that this node saw, oldest first. Nil: a failover gets the
@@ -93,7 +95,7 @@ type Feed struct {
 	recent  []message
 	encoded []byte
 	loads   loads
-	// ringEvents are the newest ones, oldest first. history includes them.
+	// ringEvents are those that a viewer may see. history includes them.
 	ringEvents []apitypes.TimelineEvent
 	history    *History
 }
@@ -363,6 +365,9 @@ func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 	r.Fsync, r.MemoryBytes = cfg.Usage()
 	if cfg.Tasks != nil {
 		r.Tasks = cfg.Tasks()
+	}
+	if cfg.Turns != nil {
+		r.Turns = cfg.Turns()
 	}
 	if cfg.Sockets != nil {
 		r.Sockets, r.Memberships = cfg.Sockets()

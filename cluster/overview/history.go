@@ -3,13 +3,16 @@ package overview
 import (
 	"context"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
-// History holds the newest events of GET /v1/history, without administrative actions: all viewers
-// get the same stream.
+// History holds the newest events of GET /v1/history, without administrative actions other than repairs: all
+// viewers get the same stream.
 type History struct {
 	// Revision changes with the history, including its administrative actions.
 	Revision uint64 `json:"revision"`
@@ -22,7 +25,7 @@ func (f *Feed) followRingEvents(ctx context.Context) {
 	err := f.cfg.Events(ctx, "", func(e apitypes.RingEventView, more bool) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		f.ringEvents = append(f.ringEvents[max(0, len(f.ringEvents)+1-eventsMax):], e.InTimeline())
+		f.ringEvents = selectEvents(append(f.ringEvents, e.InTimeline()), time.Now())
 		if !more {
 			sched.Notify(f.recorded)
 		}
@@ -38,7 +41,7 @@ func (f *Feed) followHistory(ctx context.Context) {
 	for {
 		events, _ := f.cfg.Timeline(ctx, apitypes.TimelineQuery{}) // the verdict names the members that are missing
 		f.mu.Lock()
-		events = apitypes.NewestFirst(slices.Concat(events, f.ringEvents), eventsMax)
+		events = selectEvents(slices.Concat(events, f.ringEvents), time.Now())
 		f.history = &History{Revision: f.seq, Events: append([]apitypes.TimelineEvent{}, events...)}
 		wait := period
 		if f.current != nil {
@@ -57,4 +60,25 @@ func (f *Feed) followHistory(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// selectEvents marks the notable events, and returns the newest events. Notable ones can claim half of the places, so moves of
+// masterships don't displace them. Of a deploy to many nodes, only the newest event is notable.
+func selectEvents(events []apitypes.TimelineEvent, now time.Time) []apitypes.TimelineEvent {
+	const notableFor = 24 * time.Hour
+	var first, rest []apitypes.TimelineEvent
+	lastDeploy := ""
+	for _, e := range apitypes.NewestFirst(events, len(events)) {
+		notable := e.Level == apitypes.LevelError || e.Repair != ""
+		if change := strings.TrimPrefix(e.Text, e.Node); e.Type == protocol.DeployEvent && change != lastDeploy {
+			notable, lastDeploy = true, change
+		}
+		e.Notable = notable && now.Sub(e.Time) < notableFor
+		if e.Notable && len(first) < eventsMax/2 {
+			first = append(first, e)
+		} else {
+			rest = append(rest, e)
+		}
+	}
+	return apitypes.NewestFirst(slices.Concat(first, rest)[:min(len(events), eventsMax)], eventsMax)
 }

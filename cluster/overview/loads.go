@@ -3,6 +3,8 @@ package overview
 import (
 	"slices"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 )
 
 const (
@@ -47,11 +49,12 @@ func (h *loads) merge(l Load) {
 	}
 	old := h.merged[n-1]
 	h.count++
-	mean := func(before, next float64) float64 { return threeDigits(before + (next-before)/h.count) }
+	mean := func(before, next float64) float64 { return activity.ThreeDigits(before + (next-before)/h.count) }
 	l.CallsPerSec = mean(old.CallsPerSec, l.CallsPerSec)
 	l.RejectedPerSec = mean(old.RejectedPerSec, l.RejectedPerSec)
 	l.FailedPerSec = mean(old.FailedPerSec, l.FailedPerSec)
 	l.RetryablePerSec = mean(old.RetryablePerSec, l.RetryablePerSec)
+	l.FailedTurnsPerSec = mean(old.FailedTurnsPerSec, l.FailedTurnsPerSec)
 	l.P50Millis = mean(old.P50Millis, l.P50Millis)
 	l.P99Millis, l.Waiting = max(old.P99Millis, l.P99Millis), max(old.Waiting, l.Waiting)
 	h.merged[n-1] = l

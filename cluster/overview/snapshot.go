@@ -3,6 +3,7 @@ package overview
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -77,6 +78,7 @@ type Member struct {
 	StandingReason string    `json:"standing_reason,omitempty"`
 	APIAddress     string    `json:"api_address"`
 	Version        string    `json:"version"`
+	Release        string    `json:"release,omitempty"`
 	Started        time.Time `json:"started,omitzero"`
 	RTTMillis      float64   `json:"rtt_ms"`
 	Masters        int       `json:"masters"`
@@ -128,6 +130,8 @@ type Load struct {
 	RejectedPerSec float64   `json:"rejected_per_s"`
 	// RetryablePerSec counts the answers that ask the caller to try again. They are not in FailedPerSec.
 	RetryablePerSec float64 `json:"retryable_per_s"`
+	// FailedTurnsPerSec counts the failures of handlers, whatever caused their turns.
+	FailedTurnsPerSec float64 `json:"failed_turns_per_s,omitempty"`
 	// Waiting counts the calls in flight.
 	Waiting   int64   `json:"waiting"`
 	P50Millis float64 `json:"p50_ms"`
@@ -143,7 +147,7 @@ type Method struct {
 	Method string `json:"method"`
 	Query  bool   `json:"query"`
 	// Source is empty for the calls of clients. With "cluster", only sends, timers and tasks have run the method,
-	// and it has no results and no latency. With "task", the figures describe a task's attempts.
+	// and the figures describe its handler. With "task", the figures describe a task's attempts.
 	Source string `json:"source,omitempty"`
 	Calls  uint64 `json:"calls"`
 	// Failed counts the calls of clients that neither succeeded, nor were rejected, nor can be retried. Errors has all
@@ -155,6 +159,8 @@ type Method struct {
 	MeanMillis   float64           `json:"mean_ms"`
 	P50Millis    float64           `json:"p50_ms"`
 	P99Millis    float64           `json:"p99_ms"`
+	// FailedTurns counts the errors, panics and timeouts of the handler, whatever caused its turns.
+	FailedTurns uint64 `json:"failed_turns,omitempty"`
 	// HandlerMillis is the mean time of the handler alone.
 	HandlerMillis float64 `json:"handler_ms"`
 }
@@ -211,7 +217,7 @@ func partitionsOf(c *operator.ClusterStatus) (list []Partition, rates []float64)
 			ID: p.ID, Group: p.Group, Master: p.Master, Term: p.Term, State: p.State, Replicas: replicas, Bytes: rounded(p.Bytes),
 			Target: p.Target, MoveReason: p.MoveReason, MoveSince: p.MoveSince, Step: p.Step,
 		}
-		rates[i] = threeDigits(p.CallsPerSec)
+		rates[i] = activity.ThreeDigits(p.CallsPerSec)
 	}
 	return list, rates
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -25,7 +26,7 @@ type nodeTraffic struct {
 	report *apitypes.NodeReport
 	at     time.Time
 	// calls are the differences by method, over some seconds.
-	calls   map[methodName]callRate
+	calls   map[methodName]activity.Counts
 	seconds float64
 	waiting int64
 	fsync   apitypes.Histogram
@@ -34,46 +35,27 @@ type nodeTraffic struct {
 // methodName identifies a row of the methods; see Method.Source.
 type methodName struct{ kind, method, source string }
 
-type callRate struct {
-	ok, rejected, retryable, failed uint64
-	seconds                         apitypes.Histogram
-}
-
-func (c *callRate) add(result string, count uint64) {
-	switch result {
-	case resultOK, attemptOK:
-		c.ok += count
-	case resultRejected:
-		c.rejected += count
-	case "unavailable", "overloaded", "not_master", "outcome_unknown": // the Go client retries these
-		c.retryable += count
-	default:
-		c.failed += count
-	}
-}
-
-func (c *callRate) total() uint64 { return c.ok + c.rejected + c.retryable + c.failed }
-
 // statsOf returns the figures of a node's methods and tasks.
 func statsOf(r *apitypes.NodeReport) map[methodName]*apitypes.CallStats {
 	all := map[methodName]*apitypes.CallStats{}
-	for source, list := range map[string][]apitypes.CallStats{"": r.Calls, sourceTask: r.Tasks} {
+	for source, list := range map[string][]apitypes.CallStats{"": r.Calls, sourceTask: r.Tasks, sourceCluster: r.Turns} {
 		for i := range list {
 			all[methodName{list[i].Kind, list[i].Method, source}] = &list[i]
 		}
 	}
 	for _, h := range r.Status.Handlers {
-		all[methodName{h.Kind, h.Method, sourceCluster}] = &apitypes.CallStats{Results: map[string]uint64{resultOK: uint64(h.Turns)}}
+		if name := (methodName{h.Kind, h.Method, sourceCluster}); all[name] == nil { // the node runs an older program
+			all[name] = &apitypes.CallStats{Results: map[string]uint64{resultOK: uint64(h.Turns)}}
+		}
 	}
 	return all
 }
 
 const (
-	resultOK       = "ok"
-	resultRejected = "rejected"
-	attemptOK      = "succeeded"
-	sourceCluster  = "cluster"
-	sourceTask     = "task"
+	resultOK      = "ok"
+	attemptOK     = "succeeded"
+	sourceCluster = "cluster"
+	sourceTask    = "task"
 	// methodsMax limits the listed methods, and methodsPeriod is the time between two lists.
 	methodsMax    = 100
 	methodsPeriod = 5 * time.Second
@@ -102,23 +84,20 @@ func (t *traffic) compare(n *nodeTraffic, r *apitypes.NodeReport, seconds float6
 	if n.report.Status.Started.Equal(r.Status.Started) { // else it was restarted, and counts from 0
 		before = statsOf(n.report)
 	}
-	n.calls, n.seconds, n.waiting = map[methodName]callRate{}, seconds, 0
+	n.calls, n.seconds, n.waiting = map[methodName]activity.Counts{}, seconds, 0
 	for name, c := range statsOf(r) {
 		n.waiting += c.InFlight
 		old := cmp.Or(before[name], &apitypes.CallStats{})
-		rate := callRate{seconds: minus(c.Seconds, old.Seconds)}
-		for result, count := range c.Results {
-			rate.add(result, count-min(count, old.Results[result]))
-		}
+		rate := activity.CountsOf(c).Since(activity.CountsOf(old))
 		if name.source == "" {
-			t.ok += rate.ok + rate.rejected
-			t.failed += rate.failed
+			t.ok += rate.OK + rate.Rejected
+			t.failed += rate.Failed
 		}
-		if rate.total() > 0 {
+		if rate.Total() > 0 {
 			n.calls[name] = rate
 		}
 	}
-	if recent := minus(r.Fsync, n.report.Fsync); recent.Count > 0 {
+	if recent := activity.Minus(r.Fsync, n.report.Fsync); recent.Count > 0 {
 		n.fsync = recent
 	}
 }
@@ -130,29 +109,33 @@ func (t *traffic) load(now time.Time) *Load {
 	for _, n := range t.nodes {
 		l.Waiting += n.waiting
 		for name, c := range n.calls {
+			if name.source == sourceCluster {
+				l.FailedTurnsPerSec += float64(c.Failed) / n.seconds
+			}
 			if name.source != "" {
 				continue
 			}
-			l.CallsPerSec += float64(c.total()) / n.seconds
-			l.RetryablePerSec += float64(c.retryable) / n.seconds
-			l.RejectedPerSec += float64(c.rejected) / n.seconds
-			l.FailedPerSec += float64(c.failed) / n.seconds
-			all = plus(all, c.seconds)
+			l.CallsPerSec += float64(c.Total()) / n.seconds
+			l.RetryablePerSec += float64(c.Retryable) / n.seconds
+			l.RejectedPerSec += float64(c.Rejected) / n.seconds
+			l.FailedPerSec += float64(c.Failed) / n.seconds
+			all = activity.Plus(all, c.Seconds)
 		}
 	}
-	l.CallsPerSec = threeDigits(l.CallsPerSec)
-	l.RejectedPerSec = threeDigits(l.RejectedPerSec)
-	l.FailedPerSec = threeDigits(l.FailedPerSec)
-	l.RetryablePerSec = threeDigits(l.RetryablePerSec)
-	l.P50Millis = threeDigits(1000 * quantile(all, 0.5))
-	l.P99Millis = threeDigits(1000 * quantile(all, 0.99))
+	l.CallsPerSec = activity.ThreeDigits(l.CallsPerSec)
+	l.RejectedPerSec = activity.ThreeDigits(l.RejectedPerSec)
+	l.FailedPerSec = activity.ThreeDigits(l.FailedPerSec)
+	l.RetryablePerSec = activity.ThreeDigits(l.RetryablePerSec)
+	l.FailedTurnsPerSec = activity.ThreeDigits(l.FailedTurnsPerSec)
+	l.P50Millis = activity.ThreeDigits(1000 * activity.Quantile(all, 0.5))
+	l.P99Millis = activity.ThreeDigits(1000 * activity.Quantile(all, 0.99))
 	return l
 }
 
 // fsync returns a quantile of a node's recent fsync times, in milliseconds.
 func (t *traffic) fsync(nodeID string, q float64) float64 {
 	if n := t.nodes[nodeID]; n != nil {
-		return 1000 * quantile(n.fsync, q)
+		return 1000 * activity.Quantile(n.fsync, q)
 	}
 	return 0
 }
@@ -173,7 +156,7 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 				found[name] = m
 			}
 			m.add(c, n.calls[name], n.seconds)
-			seconds[name] = plus(seconds[name], c.Seconds)
+			seconds[name] = activity.Plus(seconds[name], c.Seconds)
 		}
 	}
 	handlers := map[methodName]float64{}
@@ -185,18 +168,21 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 		if name.source == sourceCluster && found[methodName{name.kind, name.method, ""}] != nil {
 			continue // its turns include those of clients
 		}
+		if turns := found[methodName{name.kind, name.method, sourceCluster}]; turns != nil && name.source == "" {
+			m.FailedTurns = turns.FailedTurns
+		}
 		h := seconds[name]
-		m.MeanMillis = threeDigits(1000 * h.Sum / float64(max(h.Count, 1)))
-		m.P50Millis = threeDigits(1000 * quantile(h, 0.5))
-		m.P99Millis = threeDigits(1000 * quantile(h, 0.99))
-		m.HandlerMillis = threeDigits(handlers[name])
-		m.CallsPerSec = threeDigits(m.CallsPerSec)
-		m.FailedPerSec = threeDigits(m.FailedPerSec)
+		m.MeanMillis = activity.ThreeDigits(1000 * h.Sum / float64(max(h.Count, 1)))
+		m.P50Millis = activity.ThreeDigits(1000 * activity.Quantile(h, 0.5))
+		m.P99Millis = activity.ThreeDigits(1000 * activity.Quantile(h, 0.99))
+		m.HandlerMillis = activity.ThreeDigits(handlers[name])
+		m.CallsPerSec = activity.ThreeDigits(m.CallsPerSec)
+		m.FailedPerSec = activity.ThreeDigits(m.FailedPerSec)
 		t.listed = append(t.listed, *m)
 	}
 	slices.SortFunc(t.listed, func(a, b Method) int {
-		return cmp.Or(cmp.Compare(b.FailedPerSec, a.FailedPerSec), cmp.Compare(b.Failed, a.Failed), cmp.Compare(a.rank(), b.rank()),
-			cmp.Compare(b.P99Millis, a.P99Millis), cmp.Compare(b.HandlerMillis, a.HandlerMillis),
+		return cmp.Or(cmp.Compare(b.FailedPerSec, a.FailedPerSec), cmp.Compare(max(b.Failed, b.FailedTurns), max(a.Failed, a.FailedTurns)),
+			cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.P99Millis, a.P99Millis), cmp.Compare(b.HandlerMillis, a.HandlerMillis),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Method, b.Method), cmp.Compare(a.Source, b.Source))
 	})
 	t.listed = t.listed[:min(len(t.listed), methodsMax)]
@@ -204,24 +190,26 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 }
 
 // add counts the calls at one node. rate counts that node's calls in the last seconds.
-func (m *Method) add(c *apitypes.CallStats, rate callRate, seconds float64) {
-	var all callRate
+func (m *Method) add(c *apitypes.CallStats, rate activity.Counts, seconds float64) {
+	all := activity.CountsOf(c)
 	for result, count := range c.Results {
-		all.add(result, count)
 		if result != resultOK && result != attemptOK {
 			m.Errors[result] += count
 		}
 	}
-	m.Calls += all.total()
+	m.Calls += all.Total()
 	if seconds > 0 {
-		m.CallsPerSec += float64(rate.total()) / seconds
+		m.CallsPerSec += float64(rate.Total()) / seconds
 	}
-	if m.Source == sourceTask { // a failed attempt may be retried
+	if m.Source == sourceCluster {
+		m.FailedTurns += all.Failed
+	}
+	if m.Source != "" {
 		return
 	}
-	m.Failed += all.failed
+	m.Failed += all.Failed
 	if seconds > 0 {
-		m.FailedPerSec += float64(rate.failed) / seconds
+		m.FailedPerSec += float64(rate.Failed) / seconds
 	}
 }
 
@@ -234,49 +222,4 @@ func (m *Method) rank() int {
 		return 1
 	}
 	return 2
-}
-
-// minus returns the values that a histogram gained since an earlier state.
-func minus(now, before apitypes.Histogram) apitypes.Histogram {
-	if len(before.Counts) != len(now.Counts) || before.Count > now.Count {
-		return now
-	}
-	out := apitypes.Histogram{
-		Bounds: now.Bounds, Counts: slices.Clone(now.Counts), Count: now.Count - before.Count, Sum: now.Sum - before.Sum,
-	}
-	for i := range out.Counts {
-		out.Counts[i] -= min(before.Counts[i], out.Counts[i])
-	}
-	return out
-}
-
-// plus adds two histograms with the same bounds.
-func plus(a, b apitypes.Histogram) apitypes.Histogram {
-	if len(a.Counts) != len(b.Counts) {
-		if len(a.Counts) == 0 {
-			return b
-		}
-		return a
-	}
-	out := apitypes.Histogram{Bounds: a.Bounds, Counts: slices.Clone(a.Counts), Count: a.Count + b.Count, Sum: a.Sum + b.Sum}
-	for i := range out.Counts {
-		out.Counts[i] += b.Counts[i]
-	}
-	return out
-}
-
-// quantile estimates a quantile: it assumes that values are spread evenly within a bucket.
-func quantile(h apitypes.Histogram, q float64) float64 {
-	if h.Count == 0 || len(h.Bounds) == 0 {
-		return 0
-	}
-	rank := q * float64(h.Count)
-	below, low := 0.0, 0.0
-	for i, bound := range h.Bounds {
-		if count := float64(h.Counts[i]); count >= rank && count > below {
-			return low + (bound-low)*(rank-below)/(count-below)
-		}
-		below, low = float64(h.Counts[i]), bound
-	}
-	return low // above the highest bound
 }

@@ -7,9 +7,7 @@
 package timeline
 
 import (
-	"cmp"
 	"context"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -68,11 +66,15 @@ func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events [
 	}
 	events = nodeEvents(reports)
 	events = append(events, mastershipEvents(view.Changes, events, q)...)
+	events = append(events, repairEvents(reports, q.Actions)...)
 	if !q.Actions {
 		return events, missing
 	}
 	for _, report := range reports {
 		for i := range report.Actions {
+			if report.Actions[i].Repair != "" {
+				continue
+			}
 			e := actionEvent(&report.Actions[i])
 			if name, _, _ := strings.Cut(report.Actions[i].Target, " "); name == own.Node || others[name] != "" {
 				e.Node = name
@@ -109,17 +111,4 @@ func (r *Reader) get(ctx context.Context, address, path string, into any) error 
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	return r.Get(ctx, address, path, into)
-}
-
-func actionEvent(a *access.Entry) apitypes.TimelineEvent {
-	host, _, _ := net.SplitHostPort(a.Address) // without a port, the address is the host
-	who := cmp.Or(a.Identity, "a client at "+cmp.Or(host, a.Address))
-	e := apitypes.TimelineEvent{
-		Time: a.Time, Type: "admin", Level: apitypes.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target),
-	}
-	if a.Result != access.ResultOK {
-		e.Level = apitypes.LevelWarning
-		e.Text += " (" + strings.TrimSuffix(a.Result+": "+a.Cause, ": ") + ")"
-	}
-	return e
 }

@@ -26,6 +26,22 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of calls fail'
           description: Run 'ringmaster status', which names failing actors, unreachable nodes and overloaded disks.
+      - alert: RingmasterTurnsFail
+        expr: >-
+          sum by (job, instance, kind, method) (rate(ringmaster_turns_total{outcome=~"failed|panicked|timed_out"}[5m]))
+          / sum by (job, instance, kind, method) (rate(ringmaster_turns_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the turns of {{ $labels.kind }}.{{ $labels.method }} fail on {{ $labels.instance }}'
+          description: Run 'ringmaster releases' to see whether a deploy caused it, and 'ringmaster failing' for the errors.
+      - alert: RingmasterCallsSlow
+        expr: histogram_quantile(0.99, sum by (job, kind, method, le) (rate(ringmaster_call_duration_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The slowest 1% of the calls of {{ $labels.kind }}.{{ $labels.method }} take over {{ $value | humanizeDuration }}'
+          description: Run 'ringmaster releases' to see whether the handler became slower, and 'ringmaster status' for other causes.
       - alert: RingmasterUnderReplicated
         expr: sum by (job) (ringmaster_partitions_under_replicated) > 0
         for: 5m

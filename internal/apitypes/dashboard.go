@@ -10,6 +10,8 @@ type NodeReport struct {
 	Calls []CallStats `json:"calls"`
 	// Tasks are the attempts of tasks that ended at this node. Their results are the outcomes, such as "succeeded".
 	Tasks []CallStats `json:"tasks,omitempty"`
+	// Turns are the turns and queries that ended at this node, whatever their cause. Their times are those of the handlers.
+	Turns []CallStats `json:"turns,omitempty"`
 	// Sockets counts the open WebSockets, and Memberships the actors' members that are connected through them.
 	Sockets     int `json:"sockets,omitempty"`
 	Memberships int `json:"memberships,omitempty"`

@@ -58,6 +58,10 @@ type TimelineEvent struct {
 	// Others means the same as in RingEventView.
 	Others uint64 `json:"others,omitempty"`
 	Text   string `json:"text"`
+	// Repair is the ID of the repair that an administrative action sums up.
+	Repair string `json:"repair,omitempty"`
+	// Notable marks the failures, repairs and deploys of the last day. Only the dashboard's stream sets it.
+	Notable bool `json:"notable,omitempty"`
 }
 
 // Values of TimelineEvent.Level.

@@ -38,6 +38,8 @@ type TurnView struct {
 	// notices about a failing actor.
 	Cause  string `json:"cause"`
 	Method string `json:"method,omitempty"`
+	// Release is the application's release that ran the turn; empty if the log does not say.
+	Release string `json:"release,omitempty"`
 	// Caller is the name of the client, or "client " and the beginning of its session's ID if
 	// clients have no names. From is the sender, KIND/KEY. Timer is the name of the timer.
 	Caller string `json:"caller,omitempty"`
@@ -114,6 +116,8 @@ type LoggedTurn struct {
 
 	Index, Term uint64
 	Time        time.Time
+	// Release is TurnView.Release.
+	Release string
 	// Preparation is the prepared turn that this turn decides; nil if there is none in the log.
 	Preparation *messages.PreparedTurn
 }

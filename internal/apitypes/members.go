@@ -36,6 +36,7 @@ type MemberStatus struct {
 	PeerAddress      string `json:"peer_address"`
 	GossipAddress    string `json:"gossip_address"`
 	Version          string `json:"version"`
+	Release          string `json:"release,omitempty"`
 	Boot             uint64 `json:"boot"`
 	// Masters and Copies are the member's masterships and replicas, as far as this node
 	// knows. Arriving and Leaving are the replicas that move to it and away from it.

@@ -15,6 +15,8 @@ type Status struct {
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id"`
 	Version   string `json:"version"`
+	// Release is the application's release; empty for an older program.
+	Release string `json:"release,omitempty"`
 	// Epoch is the version of the ring's table; 0 before the node has it.
 	Epoch uint64 `json:"epoch"`
 	// PartitionCount and ReplicationFactor are 0 before the node has the table.

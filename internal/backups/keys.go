@@ -41,6 +41,15 @@ func Encrypt(out io.Writer, keys []string) (io.WriteCloser, error) {
 
 // Decrypt decrypts the output of Encrypt. Each identity is the text of an identity file.
 func Decrypt(content []byte, identities []string) ([]byte, error) {
+	plain, err := Decrypting(bytes.NewReader(content), identities)
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(plain)
+}
+
+// Decrypting is [Decrypt] for a stream.
+func Decrypting(from io.Reader, identities []string) (io.Reader, error) {
 	keys, err := parseIdentities(identities)
 	if err != nil {
 		return nil, err
@@ -48,13 +57,11 @@ func Decrypt(content []byte, identities []string) ([]byte, error) {
 	if len(keys) == 0 {
 		return nil, ErrNoIdentity
 	}
-	plain, err := age.Decrypt(bytes.NewReader(content), keys...)
+	plain, err := age.Decrypt(from, keys...)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
 		return nil, ErrWrongIdentity
-	} else if err != nil {
-		return nil, err
 	}
-	return io.ReadAll(plain)
+	return plain, err
 }
 
 // parseRecipients never quotes a key in an error: it may be a secret one.

@@ -69,6 +69,7 @@ var (
 	Asks               = add(5, "asks")
 	Relations          = add(5, "topics, and watches between actors")
 	Presence           = add(5, "presence and broadcasts")
+	Releases           = add(5, "releases and kept inputs in the log")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -1,5 +1,5 @@
-// Package machine reads facts about the machine that a node runs on. It also reserves ports for tests and chaos
-// runs.
+// Package machine reads facts about the machine that a node runs on, and about its program. It also reserves ports
+// for tests and chaos runs.
 package machine
 
 import (

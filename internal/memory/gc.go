@@ -80,7 +80,7 @@ func (t *tuner) adjust() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	u := readUsage()
-	if p := min(gcPercentFor(uint64(u.live)), gcPercentWith(int(protocol.LiveQueries.Load()))); p != t.percent && os.Getenv("GOGC") == "" {
+	if p := min(gcPercentFor(uint64(u.live)), gcPercentWith(int(protocol.OpenStreams.Load()))); p != t.percent && os.Getenv("GOGC") == "" {
 		t.percent = p
 		debug.SetGCPercent(p)
 	}

@@ -29,6 +29,8 @@ type Config struct {
 	// refused a turn, it must refuse the actor's later ones, whose states may be deltas. A transaction's turn counts
 	// from the entry that ends its lock, so Keep gets no prepared turns, and the result has none.
 	Keep func(Turn) (bool, error)
+	// Mark, if set, gets each turn before Keep and Transactions do, and decides its field Marked.
+	Mark func(Turn) bool
 	// Transactions, if set, gets the committed transactions of all actors after the base backup. It needs Only.
 	Transactions func(*Transaction)
 	// Progress, if set, gets the number of turns so far and the time of the newest.
@@ -41,11 +43,12 @@ const batchBytes = 8 << 20
 // replay applies entries to the rows of a base backup.
 type replay struct {
 	*State
-	cfg     Config
-	base    *backup.Reader
-	logs    *logs
-	streams streams
-	open    openTransactions
+	cfg      Config
+	base     *backup.Reader
+	logs     *logs
+	streams  streams
+	open     openTransactions
+	releases *releases
 	// batches has the unwritten changes by group, and unwritten their size.
 	batches   map[uint64]*replica.Replay
 	unwritten int
@@ -84,7 +87,7 @@ func (a *Archive) replay(ctx context.Context, cfg Config, partitionOf actors.Act
 	}
 	r := &replay{
 		State: state, cfg: cfg, base: base, logs: a.logsAfter(base.Manifest(), partitionOf, cfg.At),
-		streams: streams{}, batches: map[uint64]*replica.Replay{},
+		streams: streams{}, releases: newReleases(), batches: map[uint64]*replica.Replay{},
 		open: openTransactions{byFirst: map[actors.ActorID]*Transaction{}, visit: cfg.Transactions},
 	}
 	if err := r.run(ctx, partitionOf.Key != "", a.waitingBytes); err != nil {
@@ -190,9 +193,13 @@ func (r *replay) apply(e *entry) error {
 // filter removes the effects that the result does not need. Sends stay, because they may be for a selected actor.
 // So do the prepared turns and decisions of all actors.
 func (r *replay) filter(e *entry) (err error) {
+	r.releases.enter(e)
 	kept := e.effects.GetTurns()[:0]
 	for _, t := range e.effects.GetTurns() {
-		turn := e.turn(t)
+		turn := r.releases.turn(e, t)
+		if r.cfg.Mark != nil && r.selects(t.GetKind(), t.GetKey()) && !isProvisional(t) {
+			turn.Marked = r.cfg.Mark(turn)
+		}
 		turn.Transaction = r.open.add(turn)
 		keep := r.selects(t.GetKind(), t.GetKey()) && !isProvisional(t)
 		if keep && r.cfg.Keep != nil {

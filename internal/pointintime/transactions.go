@@ -39,6 +39,8 @@ type Part struct {
 	// Changed is set if the turn wrote to the state or the buckets, or undid a turn that did. Repairs leave topics alone, so
 	// theirs never counts.
 	Changed bool
+	// Marked is the result of Config.Mark.
+	Marked bool
 }
 
 // openTransactions joins turns to transactions. It needs the order of a cut, in which a transaction's turns pass from its
@@ -96,7 +98,7 @@ func (t Turn) Part() Part {
 	changed := protocol.ChangesData(t.Turn) || protocol.UndoneBy(t.Turn) != ""
 	return Part{
 		Actor: cloneID(t.GetKind(), t.GetKey()), Method: strings.Clone(t.GetMethod()), Repair: protocol.RepairOf(t.Turn), Time: t.Time,
-		Changed: changed && t.GetKind() != protocol.TopicKind,
+		Changed: changed && t.GetKind() != protocol.TopicKind, Marked: t.Marked,
 	}
 }
 

@@ -24,6 +24,10 @@ type Turn struct {
 	// Index and Time are those of its entry.
 	Partition, Index uint64
 	Time             time.Time
+	// Release ran the turn's handler; empty if the log does not say.
+	Release string
+	// Marked is the result of Config.Mark.
+	Marked bool
 	// Transaction is set only with Config.Transactions. It gets its remaining parts later in the replay.
 	Transaction *Transaction
 }
@@ -57,15 +61,18 @@ func (a *Archive) History(
 	if err != nil {
 		return fmt.Errorf("the base backup %s: %w", base.Location(), err)
 	}
+	releases := newReleases()
 	return logs.readPartition(ctx, func(e *entry) (err error) {
+		releases.enter(e)
 		for _, t := range e.effects.GetTurns() {
 			if t.GetKey() != id.Key || t.GetKind() != id.Kind {
 				continue
 			}
+			turn := releases.turn(e, t)
 			before := row
 			row, err = turnview.RowAfter(before, t)
 			if err == nil && e.time >= from.UnixNano() {
-				err = visit(e.turn(t), before, row)
+				err = visit(turn, before, row)
 			}
 			if err != nil {
 				return err

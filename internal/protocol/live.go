@@ -98,6 +98,6 @@ func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
 	return changed
 }
 
-// LiveQueries counts the live queries and WebSockets that the nodes of this process serve. It is global because it
+// OpenStreams counts the live queries and WebSockets that the nodes of this process serve. It is global because it
 // tunes the garbage collector, which is global too.
-var LiveQueries atomic.Int64
+var OpenStreams atomic.Int64

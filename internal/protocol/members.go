@@ -50,3 +50,17 @@ func (z MasterZones) Rank(m *messages.Member) int {
 	}
 	return len(z)
 }
+
+// DeployEvent is the type of the ring event about a member with another release of the application.
+const DeployEvent = "deploy"
+
+// ReleasesOf returns the known releases of the application on a cluster's members, sorted.
+func ReleasesOf(table *messages.Table) (releases []string) {
+	for _, m := range table.GetMembers() {
+		if release := m.GetRelease(); release != "" {
+			releases = append(releases, release)
+		}
+	}
+	slices.Sort(releases)
+	return slices.Compact(releases)
+}

@@ -77,3 +77,9 @@ const NotMember = "the client is no longer a member, or has another connection"
 // IsNotMember reports whether the reply to a node's request for a member has that error. Such requests have no other conflict,
 // because a node never uses their IDs twice.
 func IsNotMember(r *messages.Reply) bool { return r.GetCode() == messages.Code_CODE_CONFLICT }
+
+// BroadcastBytes estimates the memory of a broadcast.
+func BroadcastBytes(b *messages.Broadcast) int {
+	const overhead = 128
+	return len(b.GetKey()) + len(b.GetJson()) + len(b.GetCaller()) + overhead
+}

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"hash/fnv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -44,4 +45,10 @@ func putResult(t *messages.Turn) *messages.PutResult {
 		return nil
 	}
 	return result
+}
+
+// IsHandler reports whether the method of a logged turn is one of the application's. The other turns are the runtime's
+// own, such as repairs, expiries and deletions.
+func IsHandler(method string) bool {
+	return method != "" && method != EraseMethod && method != "delete" && !strings.ContainsAny(method, " (")
 }

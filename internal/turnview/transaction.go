@@ -56,7 +56,7 @@ func transactionID(send *messages.RequestID, place uint64) string {
 // viewPrepared converts a turn that has no decision yet. Its effects may never happen, so the view has none.
 func (k *Types) viewPrepared(t *apitypes.LoggedTurn) apitypes.TurnView {
 	p := t.GetPrepared()
-	v := k.View(&apitypes.LoggedTurn{Turn: requestOf(p), Preparation: p, Index: t.Index, Term: t.Term, Time: t.Time})
+	v := k.View(&apitypes.LoggedTurn{Turn: requestOf(p), Preparation: p, Index: t.Index, Term: t.Term, Time: t.Time, Release: t.Release})
 	v.Result = "prepared"
 	v.Message = "waits for " + apitypes.ActorText(p.GetSends()[0])
 	v.Reply = nil

@@ -91,6 +91,8 @@ type Host struct {
 	ActivationBytes int
 	// Yields is set if the host runs a turn again after [ErrYielded].
 	Yields bool
+	// Repeats is set if the host only runs turns again, so that no topic needs room for their messages.
+	Repeats bool
 	// Logger receives what handlers log; nil: nothing is logged.
 	Logger *slog.Logger
 	// Warnings limits [Warnings.Warn]; nil: there is no limit.
@@ -124,6 +126,10 @@ type Hints struct {
 	// Removal returns the further effects of an actor's deletion or erasure without a handler, from feature level 4 on.
 	// It must not change the state.
 	Removal func(key string, state proto.Message, erase bool) Removal
+	// CachedBuckets are the buckets whose entries a turn may take from [Turn.Cache] instead of reading them.
+	CachedBuckets []string
+	// KeepsInputs is set by the option of that name.
+	KeepsInputs bool
 	// Workflow is nil unless the behavior's actors are runs.
 	Workflow *Workflow
 }

@@ -77,6 +77,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 			return decodeKnown(value, e.GetRestore())
 		case 6<<3 | varint:
 			e.Leap = int64(number)
+		case 8<<3 | length:
+			e.Release = string(value)
 		case 130<<3 | varint:
 			e.TagsAnswers = number != 0
 		case 7<<3 | varint, 7<<3 | length:
@@ -142,6 +144,8 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Offset = uint32(number)
 		case 32<<3 | length:
 			t.Asked = shared(value, last.GetAsked())
+		case 33<<3 | length:
+			t.Sample = value
 		case 160<<3 | length:
 			return d.prepared(value, t)
 		case 161<<3 | varint:

@@ -80,7 +80,9 @@ func HasSplit(data []byte) (has bool) {
 func SeparateEffects(e *messages.Entry, group uint64, count int) []*messages.Entry {
 	all := make([]*messages.Entry, count+1) // the last one collects what is out of range
 	for i := range all {
-		all[i] = &messages.Entry{Term: e.GetTerm(), Time: e.GetTime(), Leap: e.GetLeap(), TagsAnswers: e.GetTagsAnswers()}
+		all[i] = &messages.Entry{
+			Term: e.GetTerm(), Time: e.GetTime(), Leap: e.GetLeap(), TagsAnswers: e.GetTagsAnswers(), Release: e.GetRelease(),
+		}
 	}
 	at := func(offset uint32) *messages.Entry { return all[min(int(offset), count)] }
 	for _, t := range e.GetTurns() {

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -89,6 +90,8 @@ type Turn struct {
 	Panic   *Panic
 	// Took is the time of the handler; 0 without Costs.
 	Took time.Duration
+
+	watched *turnwatch.Method
 }
 
 // Panic is a recovered panic of a handler.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
 
 // Config is what the activations of one node share.
@@ -22,6 +23,8 @@ type Config struct {
 	Replies     func() *actors.Error
 	TaskOptions func() *actors.Error
 	Costs       *Costs
+	// Watch counts and samples the turns; it may be nil.
+	Watch *turnwatch.Node
 	// Workers runs slow batches; nil: the loop runs all of them.
 	Workers Workers
 	// Crashes refuses the handlers that crash nodes; it may be nil.
@@ -55,7 +58,7 @@ func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 		a.instance = &instance{runner: Runner{
 			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere,
 			Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
-			crashes: c.Crashes, host: c.Host,
+			crashes: c.Crashes, host: c.Host, watch: c.Watch,
 		}}
 	}
 	b := m.batch()

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
 	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,6 +33,7 @@ type Runner struct {
 
 	crashes *crashes.Guard
 	host    library.Host
+	watch   *turnwatch.Node
 	live    *actors.Activation
 	// yielded is set if the last turn has more to prepare, which is slow; see library.Turn.
 	yielded bool
@@ -75,7 +77,8 @@ func (r *Runner) Run(b *Batch) {
 			t.Err = actors.FromReply(TooEarly(t.Delivery.GetAfter()))
 			continue
 		}
-		r.turn(b, t, uint64(i))
+		t.watched = r.watch.Of(t.Method)
+		rec := r.turn(b, t, uint64(i))
 		if r.yielded {
 			t.Ran, t.Err = false, nil
 			b.CacheBytes = r.live.CacheBytes()
@@ -83,6 +86,13 @@ func (r *Runner) Run(b *Batch) {
 		}
 		ended := r.Costs.ran(t.Method, began)
 		began, t.Took = ended, time.Duration(ended-began)
+		if b.instance == nil || !b.instance.stopped.Load() { // otherwise it has timed out, or its master is gone
+			t.count()
+		}
+		if rec != nil && rec.Sample != nil {
+			rec.deliver(t)
+			began = r.Costs.now()
+		}
 		if t.Panic != nil {
 			r.live = nil
 			return
@@ -125,6 +135,8 @@ func (r *Runner) runWithoutState(b *Batch, why error) {
 		}
 		if why != nil {
 			t.Ran, t.Err = true, why
+			t.watched = r.watch.Of(t.Method)
+			t.count()
 			continue
 		}
 		r.turn(b, t, uint64(i))
@@ -169,7 +181,8 @@ func (r *Runner) Passivate() {
 	r.live.Passivate()
 }
 
-func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
+// turn runs a turn, and returns its recording, if any.
+func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 	t.Ran, r.yielded = true, false
 	defer func() {
 		if p := recover(); p != nil {
@@ -187,13 +200,13 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		} else if t.Err == nil {
 			t.Effects = r.live.Delete()
 		}
-		return
+		return nil
 	}
 	if r.guarded() && !t.Fired.GetGiveUp() {
 		var run crashes.Run
 		run, t.Err = r.begin(t.work())
 		if t.Err != nil {
-			return
+			return nil
 		}
 		defer func() { run.Leave(!r.yielded && protocol.Unanswered(t.Err) == nil) }()
 	}
@@ -218,12 +231,17 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()
 	}
-	if t.Method != nil && t.Method.Query {
+	rec = r.recordingOf(t, in.Seed)
+	switch {
+	case rec != nil:
+		t.Effects, t.Err = r.live.Record(in, &rec.Recording)
+	case t.Method != nil && t.Method.Query:
 		t.Effects, t.Err = r.live.Query(in)
-	} else {
+	default:
 		t.Effects, t.Err = r.live.Command(in)
-		r.yielded = t.Err != nil && errors.Is(t.Err, library.ErrYielded)
 	}
+	r.yielded = t.Err != nil && errors.Is(t.Err, library.ErrYielded)
+	return rec
 }
 
 // TooEarly rejects a send that overtook an earlier send between the same actors.

@@ -53,7 +53,7 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 	if err != nil && !errors.Is(err, rows.ErrStop) {
 		return nil, fmt.Errorf("read the log of partition %d: %w", partition, err)
 	}
-	return h.page, nil
+	return h.page, o.addReleases(&h, spans, &now.Partitions[partition])
 }
 
 type keySpan struct{ from, to []byte }
@@ -115,6 +115,8 @@ type historyReader struct {
 	decided bool
 	// decision is the place in the page, counted from 1, of a turn whose prepared turn is still to be read.
 	decision int
+	// ranAt has, for each turn of the page, the entry in whose term its handler ran.
+	ranAt []entryID
 }
 
 func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error {
@@ -154,6 +156,7 @@ func (h *historyReader) add(t apitypes.LoggedTurn) {
 	if t.GetPrepared() != nil && h.decided {
 		if h.decision > 0 {
 			h.page.Turns[h.decision-1].Preparation = t.GetPrepared()
+			h.ranAt[h.decision-1] = entryID{t.Index, t.Term}
 			h.decision = 0
 		}
 		return
@@ -163,6 +166,7 @@ func (h *historyReader) add(t apitypes.LoggedTurn) {
 		return
 	}
 	h.page.Turns = append(h.page.Turns, t)
+	h.ranAt = append(h.ranAt, entryID{t.Index, t.Term})
 	if t.GetDecides() {
 		h.decision = len(h.page.Turns)
 	}

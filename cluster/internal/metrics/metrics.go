@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,6 +39,7 @@ type Config struct {
 	Engine       *node.Node
 	Loops        *runner.Runner
 	Workers      *runner.Workers
+	Turns        *turnwatch.Node
 	Attempts     *Attempts
 	Stats        *status.Stats
 	Status       *status.Reader
@@ -52,7 +54,7 @@ type Config struct {
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		&partsCollector{cfg}, &ringCollector{cfg}, &certificateCollector{cfg}, &spaceCollector{cfg.Store}, newTasksCollector(cfg),
-		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg),
+		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg), turnsCollector{cfg.Turns},
 	}
 }
 
@@ -81,12 +83,12 @@ func counterOf(desc *prometheus.Desc, value uint64, labels ...string) prometheus
 	return prometheus.MustNewConstMetric(desc, prometheus.CounterValue, float64(value), labels...)
 }
 
-func constHistogram(desc *prometheus.Desc, h storage.Histogram) prometheus.Metric {
+func constHistogram(desc *prometheus.Desc, h storage.Histogram, labels ...string) prometheus.Metric {
 	buckets := make(map[float64]uint64, len(h.Bounds))
 	for i, bound := range h.Bounds {
 		buckets[bound] = h.Counts[i]
 	}
-	return prometheus.MustNewConstHistogram(desc, h.Count, h.Sum, buckets)
+	return prometheus.MustNewConstHistogram(desc, h.Count, h.Sum, buckets, labels...)
 }
 
 func oneIf(b bool) float64 {

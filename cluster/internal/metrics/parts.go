@@ -17,7 +17,7 @@ import (
 type partsCollector struct{ cfg *Config }
 
 var (
-	buildDesc    = desc("build_info", "Always 1; the labels say what runs.", "version", "go")
+	buildDesc    = desc("build_info", "Always 1; the labels say what runs.", "version", "go", "release")
 	fsyncDesc    = desc("fsync_duration_seconds", "Time of the fsyncs of the node's write-ahead log.")
 	commitDesc   = desc("commit_duration_seconds", "Time from taking a batch of writes until it was durable.")
 	batchDesc    = desc("fsync_batch_writes", "Writes, of all partitions, that shared a batch.")
@@ -58,7 +58,7 @@ func (c *partsCollector) Describe(ch chan<- *prometheus.Desc) { prometheus.Descr
 
 // Collect implements prometheus.Collector.
 func (c *partsCollector) Collect(ch chan<- prometheus.Metric) {
-	ch <- gaugeOf(buildDesc, 1, c.cfg.Self.GetVersion(), runtime.Version())
+	ch <- gaugeOf(buildDesc, 1, c.cfg.Self.GetVersion(), runtime.Version(), c.cfg.Self.GetRelease())
 	c.collectStore(ch)
 	c.collectGossip(ch)
 	c.collectLinks(ch)

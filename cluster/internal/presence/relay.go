@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,8 +20,8 @@ const (
 	relayBatchBytes = 128 << 10
 	// relayQueueBytes limits the broadcasts that wait for their batch.
 	relayQueueBytes = 4 << 20
-	// broadcastOverhead is about the size of a broadcast without its texts.
-	broadcastOverhead = 128
+	// relayLagMax limits the time that a late relay makes up for.
+	relayLagMax = 100 * time.Millisecond
 )
 
 // Relay sends each broadcast once to every node. Its methods are safe for concurrent use.
@@ -62,15 +63,11 @@ func (r *Relay) Publish(b *messages.Broadcast) {
 		return
 	}
 	r.queue = append(r.queue, b)
-	r.bytes += sizeOf(b)
+	r.bytes += protocol.BroadcastBytes(b)
 	if !r.sending {
 		r.sending = true
 		go r.send()
 	}
-}
-
-func sizeOf(b *messages.Broadcast) int {
-	return len(b.GetKey()) + len(b.GetJson()) + len(b.GetCaller()) + broadcastOverhead
 }
 
 func (r *Relay) send() {
@@ -80,6 +77,9 @@ func (r *Relay) send() {
 			r.root.Send(actor.NewPID(m.GetNodeId(), RelayName), batch)
 		}
 		due = due.Add(relayPause) // on a busy node, a sleep takes longer
+		if earliest := time.Now().Add(-relayLagMax); due.Before(earliest) {
+			due = earliest
+		}
 		time.Sleep(time.Until(due))
 	}
 }
@@ -94,7 +94,7 @@ func (r *Relay) take() *messages.Broadcasts {
 	}
 	n := 0
 	for rest := max(r.bytes-relayBatchBytes, 0); r.bytes > rest; n++ {
-		r.bytes -= sizeOf(r.queue[n])
+		r.bytes -= protocol.BroadcastBytes(r.queue[n])
 	}
 	batch := &messages.Broadcasts{List: r.queue[:n]}
 	r.queue = r.queue[n:]

@@ -48,6 +48,9 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 		m.Linked = m.Self || slices.Contains(s.Reachable, m.NodeID)
 		m.Masters = masters[m.NodeID]
 		addTableEntry(m, table)
+		if m.Self {
+			m.Release = r.cfg.Self.GetRelease()
+		}
 	}
 	// Gossip remembers former members for a while, and nodes that never belonged to the
 	// cluster. A refused node has no link, and does not affect the cluster's health.
@@ -68,6 +71,9 @@ func addTableEntry(m *apitypes.MemberStatus, table *messages.Table) {
 	entry := ring.MemberByID(table, m.NodeID)
 	m.Weight = max(entry.GetWeight(), 1)
 	m.Level = entry.GetLevel()
+	if entry.GetBoot() >= m.Boot { // otherwise the table describes an earlier process
+		m.Release = entry.GetRelease()
+	}
 	if entry != nil {
 		m.Name = entry.GetName() // gossip may have a name that was rejected
 	}

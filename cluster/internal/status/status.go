@@ -33,6 +33,9 @@ type Store interface {
 
 // Config holds the parts of a node that a status describes.
 type Config struct {
+	// ActivityAlerts reports failing turns and slow calls.
+	ActivityAlerts func() []apitypes.Alert
+
 	Self    *messages.Member
 	Started time.Time
 	// Rebalance and ReplaceAfter are the node's settings.
@@ -153,7 +156,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	table := r.cfg.Engine.Table()
 	status := &apitypes.Status{
 		Name: r.cfg.Self.GetName(), NodeID: r.cfg.Self.GetNodeId(), Version: r.cfg.Self.GetVersion(), Started: r.cfg.Started,
-		ClusterID: s.ClusterID, Draining: s.Draining, Waiting: s.Waiting,
+		Release: r.cfg.Self.GetRelease(), ClusterID: s.ClusterID, Draining: s.Draining, Waiting: s.Waiting,
 		Epoch: table.GetEpoch(), PartitionCount: int(table.GetPartitionCount()), ReplicationFactor: int(table.GetReplicationFactor()),
 		Level: table.GetLevel(), Rebalance: r.cfg.Rebalance, ReplaceAfterMillis: r.cfg.ReplaceAfter.Milliseconds(),
 		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(),
@@ -186,6 +189,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Transactions = transactionCounts(s)
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
+	status.Alerts = append(status.Alerts, r.cfg.ActivityAlerts()...)
 	backup, backupAlerts := r.cfg.Backups()
 	status.Backup = backup
 	status.Alerts = append(status.Alerts, backupAlerts...)

@@ -139,6 +139,7 @@ func turnsTable(p *term.Page, view *apitypes.HistoryView) {
 	if interactions {
 		head = append(head, "INTERACTIONS")
 	}
+	head = append(head, "RELEASE")
 	var rows [][]string
 	for i := range view.Turns {
 		row := turnRow(p, &view.Turns[i])
@@ -148,7 +149,7 @@ func turnsTable(p *term.Page, view *apitypes.HistoryView) {
 		if interactions {
 			row = append(row, term.Printable(strings.Join(view.Turns[i].Interactions, ", ")))
 		}
-		rows = append(rows, row)
+		rows = append(rows, append(row, term.Printable(view.Turns[i].Release)))
 	}
 	p.Table(head, rows)
 }
@@ -161,6 +162,9 @@ func changesText(p *term.Page, t *apitypes.TurnView) {
 	}
 	if t.Result != "ok" || t.Message != "" {
 		head += ", " + resultCell(t)
+	}
+	if t.Release != "" {
+		head += ", release " + term.Printable(t.Release)
 	}
 	p.Data(head)
 	if t.Transaction != nil {

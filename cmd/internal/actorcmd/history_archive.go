@@ -46,7 +46,7 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 	var undecided *apitypes.LoggedTurn
 	err = archive.History(ctx, h.id, from, to, func(t pointintime.Turn, before, _ *messages.ActorRow) error {
 		view.Partition = t.Partition
-		logged := apitypes.LoggedTurn{Turn: proto.CloneOf(t.Turn), Index: t.Index, Time: t.Time.UTC()}
+		logged := apitypes.LoggedTurn{Turn: proto.CloneOf(t.Turn), Index: t.Index, Time: t.Time.UTC(), Release: t.Release}
 		if t.GetPrepared() != nil {
 			undecided = &logged
 			return nil

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -21,6 +23,8 @@ const runBytes, turnBytes = 16 << 20, 96
 type Turn struct {
 	*messages.Turn
 	Time time.Time
+	// Marked is pointintime.Turn.Marked.
+	Marked bool
 }
 
 // TurnSorter sorts the turns that changed the actors of one kind by actor, and keeps each actor's order. Memory does not
@@ -69,6 +73,7 @@ func (s *TurnSorter) Add(t Turn) error {
 	}
 	s.count++
 	sortKey := binary.BigEndian.AppendUint64([]byte(t.GetKey()+"\x00"), s.count)
+	sortKey = append(sortKey, byte(protowire.EncodeBool(t.Marked)))
 	s.pending = append(s.pending, pendingTurn{sortKey, data, t.Time.UnixNano()})
 	s.bytes = s.bytes + len(sortKey) + len(data) + turnBytes
 	if s.bytes < s.runBytes {
@@ -96,7 +101,7 @@ func (s *TurnSorter) sorted() iter.Seq2[Turn, error] {
 			return
 		}
 		for record, err := range s.runs.Actors() {
-			t := Turn{Turn: &messages.Turn{}, Time: time.Unix(0, int64(record.Version))}
+			t := Turn{Turn: &messages.Turn{}, Time: time.Unix(0, int64(record.Version)), Marked: strings.HasSuffix(record.Key, "\x01")}
 			if err == nil {
 				err = proto.Unmarshal(record.State, t.Turn)
 			}

@@ -51,6 +51,12 @@ func (s *BackupSource) AddFlags(c *cobra.Command) {
 	c.Flags().StringSliceVar(&s.IdentityFiles, "identity-file", nil, "`file` with the secret key of an encrypted backup; repeatable")
 }
 
+// Identities returns the texts of the identity files.
+func (s *BackupSource) Identities() ([]string, error) {
+	err := s.readIdentities()
+	return s.identities, err
+}
+
 // FoundBackup is one backup, and the keys to open it with.
 type FoundBackup struct {
 	Location string

@@ -37,6 +37,7 @@ var clusterChecks = []check{
 	{"clock difference", (*doctor).checkOwnClock},
 	{"members' clocks", (*doctor).checkClocks},
 	{"versions", (*doctor).checkVersions},
+	{"releases", (*doctor).checkReleases},
 	{"actor kinds", (*doctor).checkKinds},
 	{"equal settings", (*doctor).checkEqualSettings},
 	{"TLS certificates", (*doctor).checkServed},
@@ -189,6 +190,11 @@ func (d *doctor) checkClocks(context.Context) Finding {
 
 func (d *doctor) checkVersions(context.Context) Finding {
 	return d.same("upgrade the remaining nodes; see 'ringmaster upgrade'", "version", func(s *apitypes.Status) string { return s.Version })
+}
+
+func (d *doctor) checkReleases(context.Context) Finding {
+	const fix = "compare them with 'ringmaster releases'; then finish the deploy, or roll it back"
+	return d.same(fix, "release", func(s *apitypes.Status) string { return s.Release })
 }
 
 // same is a warning if the nodes that answered have different values.

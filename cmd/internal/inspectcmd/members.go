@@ -40,7 +40,7 @@ func Members(env *cli.Env) *cobra.Command {
 }
 
 func membersText(p *term.Page, v *apitypes.MembersView) {
-	head := []string{"NODE", "ADDRESS", "ZONE", "STATE", "SINCE", "RTT", "MASTERS", "REPLICAS", "VERSION"}
+	head := []string{"NODE", "ADDRESS", "ZONE", "STATE", "SINCE", "RTT", "MASTERS", "REPLICAS", "VERSION", "RELEASE"}
 	if p.Wide {
 		head = append(head, "WEIGHT", "LEVEL", "LINK", "PEER", "GOSSIP", "BOOT", "ID", "REASON")
 	}
@@ -60,7 +60,9 @@ func membersText(p *term.Page, v *apitypes.MembersView) {
 		if state != "alive" {
 			state = p.Paint(term.Yellow, state)
 		}
-		row := []string{m.Name, m.APIAddress, m.Zone, state, term.Ago(m.Since), rtt, strconv.Itoa(m.Masters), replicasText(&m), m.Version}
+		row := []string{
+			m.Name, m.APIAddress, m.Zone, state, term.Ago(m.Since), rtt, strconv.Itoa(m.Masters), replicasText(&m), m.Version, m.Release,
+		}
 		if p.Wide {
 			link := "down"
 			if m.Linked {

@@ -109,6 +109,7 @@ func (o *overview) text(p *term.Page) {
 	} else {
 		p.Linef("  failure tolerance: %s", o.FailureTolerance)
 	}
+	o.releasesText(p)
 	zonesText(p, o.Zones)
 	o.backupText(p)
 	for _, fix := range o.Fixes {

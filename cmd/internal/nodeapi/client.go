@@ -57,6 +57,13 @@ func (r *Remote) NewClient() (*Client, error) {
 	return &Client{Remote: *r, http: access.Client(transport, token), secure: c != nil}, nil
 }
 
+// At returns a client of one node, which shares the connections of c.
+func (c *Client) At(addr string) *Client {
+	one := *c
+	one.Remote.Addrs = []string{addr}
+	return &one
+}
+
 // Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 

@@ -140,7 +140,7 @@ func (s *Stream) follow(ctx context.Context, addr string) error {
 
 func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 	query := url.Values{"from": {s.From}}
-	if s.Live {
+	if s.Live || s.Path == apitypes.SamplesPath {
 		clear(query)
 	}
 	maps.Copy(query, s.Query)

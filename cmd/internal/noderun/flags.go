@@ -74,7 +74,7 @@ func (s *Settings) networkFlags(g cli.FlagGroup) {
 func (s *Settings) securityFlags(g cli.FlagGroup) {
 	g.Add("access-file", &s.AccessFile, "file with tokens and roles; default: access.yaml in --certs-dir, if it exists")
 	g.Add("oidc-ca-file", &s.OIDCCAFile, "PEM file with private CAs of the OIDC issuers in the access file")
-	g.Add("audit-log", &s.AuditLog, "file that records administrative actions, with roles; default: audit.log in --data-dir", cli.TakesPath)
+	g.Add("audit-log", &s.AuditLog, "file that records administrative actions; default: audit.log in --data-dir", cli.TakesPath)
 	g.Add("gossip-key-file", &s.KeyFile, "file with gossip keys, one per line; the first one encrypts")
 	g.Add("gossip-key", &s.Key, "gossip key: 16, 24 or 32 bytes in base64 or hex")
 	g.Add("insecure", &s.Insecure, "allow non-loopback listeners without TLS and gossip encryption")
@@ -96,6 +96,7 @@ func (s *Settings) newClusterFlags(g cli.FlagGroup) {
 }
 
 func (s *Settings) placementFlags(g cli.FlagGroup) {
+	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("zone", &s.Zone, "failure domain (rack, data center); replicas spread across zones", cli.TakesName)
 	g.Add("master-zones", &s.MasterZones, "zones where masters belong, the best first; same value on all nodes")
 	g.Add("weight", cli.Default(&s.Weight, 1), "capacity relative to other nodes", cli.NonZero)

@@ -40,11 +40,15 @@ type actorUndo struct {
 func UndoTurns(env *cli.Env) *cobra.Command {
 	u := &actorUndo{env: env, turns: turnSelection{env: env}}
 	c := &cobra.Command{
-		Use:   "undo KIND[/KEY] {--method METHOD --since TIME --until TIME | --repair ID}",
-		Short: "Put back the actors that a method has changed in a period",
+		Use:   "undo KIND[/KEY] {--method METHOD | --release NAME | --repair ID}",
+		Short: "Put back the actors that a method or a release has changed",
 		Long: `Finds, in the archive of the log, the actors that a method has changed in a
 period. It gives each one the state and buckets that it had before its first
 such turn. Sends, events, timers and tasks stay as they are.
+
+--release selects the turns that a release ran, and needs no period. With
+--if-different, the fixed program runs them again, and selects only those
+that would store other data. The kind needs actors.KeepInputs for that.
 
 A transaction with such a turn is undone at all its actors, of any kind, or
 skipped whole and listed. Only --split-transactions undoes a part of one.
@@ -54,6 +58,7 @@ changed again since, unless --overwrite is set, and leaves out erased ones.
 After an interruption, run the command again. Each repair prints the command
 that undoes it.`,
 		Example: "  ringmaster actor undo order --method Discount --since 14:05 --dry-run\n" +
+			"  ringmaster actor undo order --release v1.5.0 --if-different\n" +
 			"  ringmaster actor undo order --method Discount --since 14:05 \\\n    --until 14:40 --yes\n" +
 			"  ringmaster actor undo order/1042 --method Discount --since 14:05 \\\n    --until now --overwrite --yes",
 		Args: cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
@@ -89,7 +94,7 @@ func (u *actorUndo) checkUntil() error {
 	if time.Until(until.Time) > clockTolerance {
 		fmt.Fprintf(u.env.Err, "warning: --until %s is in the future (%s), %s\n", until.Text, cli.DescribeTime(until.Time), advice)
 	}
-	if u.yes && !u.dryRun && u.turns.repair == "" && !until.IsSet() {
+	if u.yes && !u.dryRun && u.turns.repair == "" && u.turns.byRelease.name == "" && !until.IsSet() {
 		return exit.Errorf(exit.Usage, "--until is missing, %s", advice)
 	}
 	return nil
@@ -167,7 +172,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 	if p.counts[created] > 0 || (u.turns.overwrite && p.counts[replaced] > 0) {
 		p.warnOfErasures(ctx, found.end, "run the same command again, which names the erased ones")
 	}
-	return cmp.Or(err, u.advise(p, found))
+	return cmp.Or(err, u.advise(p, found), found.ofRelease.incomplete())
 }
 
 // jobs has a job for each actor that the plan lacks.

@@ -146,7 +146,7 @@ func (plan *undoPlan) load(ctx context.Context, archive *pointintime.Archive, jo
 func (plan *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, kind string, joined func(*messages.Turn)) error {
 	all := actors.ActorID{Kind: kind}
 	state, err := plan.selection.replayWith(ctx, archive, pointintime.Config{
-		Only: all, Transactions: func(*pointintime.Transaction) {},
+		Only: all, Transactions: func(*pointintime.Transaction) {}, Mark: plan.selection.marker(&releaseCounts{}),
 		Keep: func(t pointintime.Turn) (bool, error) { return plan.take(t, joined), plan.selection.memory.check() },
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -24,7 +25,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// turnSelection has the flags that select the turns to undo: those of some methods in a period, or those of a repair.
+// turnSelection has the flags that select the turns to undo: those of some methods or of a release in a period, or
+// those of a repair.
 type turnSelection struct {
 	env    *cli.Env
 	source cli.BackupSource
@@ -34,6 +36,7 @@ type turnSelection struct {
 	methods      []string
 	since, until cli.TimeFlag
 	repair       string
+	byRelease    releaseFilter
 }
 
 func (s *turnSelection) addFlags(c *cobra.Command) {
@@ -45,6 +48,7 @@ func (s *turnSelection) addFlags(c *cobra.Command) {
 	f.Var(&s.until, "until", "the end of the period: the time of the fix, now, or latest to not wait for the archive")
 	f.StringVar(&s.repair, "repair", "", "undo the repair with this `ID` instead")
 	f.StringVar(&s.from, "from", "", "the `location` of the archive; default: that of the backup schedule")
+	s.byRelease.addFlags(c)
 	cli.DisableVariables(f, "method", "since", "until", "repair", "from")
 	c.MarkFlagsMutuallyExclusive("repair", "method")
 	c.MarkFlagsMutuallyExclusive("repair", "since")
@@ -53,12 +57,15 @@ func (s *turnSelection) addFlags(c *cobra.Command) {
 // check reads the argument, and rejects flags that select nothing.
 func (s *turnSelection) check(arg string) (err error) {
 	err = s.parse(arg)
+	if err == nil {
+		err = s.byRelease.prepare(s.env, s.id.Kind)
+	}
 	switch {
 	case err != nil:
 	case s.repair != "":
 		s.since.Time, err = timeOfRepair(s.repair)
-	case len(s.methods) == 0 || !s.since.IsSet():
-		err = exit.Errorf(exit.Usage, "name the turns to undo with --method and --since, or with --repair")
+	case s.byRelease.name == "" && (len(s.methods) == 0 || !s.since.IsSet()):
+		err = exit.Errorf(exit.Usage, "name the turns to undo with --method and --since, with --release, or with --repair")
 	case s.since.Latest || s.since.Time.After(time.Now()):
 		err = exit.Errorf(exit.Usage, "--since %s is not in the past; for another day, write the date or 'yesterday 14:05'", s.since.Text)
 	case !s.until.Time.IsZero() && s.until.Time.Before(s.since.Time):
@@ -69,13 +76,18 @@ func (s *turnSelection) check(arg string) (err error) {
 
 // selects reports whether a turn is one to undo, whatever its transaction.
 func (s *turnSelection) selects(t pointintime.Part) bool {
+	return s.inScope(t) && (t.Marked || s.byRelease.name == "")
+}
+
+// inScope is selects without the release.
+func (s *turnSelection) inScope(t pointintime.Part) bool {
 	switch {
 	case !s.names(t.Actor), t.Time.Before(s.since.Time), !s.until.Time.IsZero() && t.Time.After(s.until.Time):
 		return false
 	case s.repair != "":
 		return t.Repair == s.repair
 	}
-	return slices.Contains(s.methods, t.Method)
+	return len(s.methods) == 0 || slices.Contains(s.methods, t.Method)
 }
 
 // damage iterates over the actors with a selected turn.
@@ -88,7 +100,7 @@ func (s *turnSelection) selectsSorted(t actordata.Turn) bool { return s.selects(
 
 // partOf summarizes a turn of a sorter, which lacks its kind.
 func (s *turnSelection) partOf(t actordata.Turn) pointintime.Part {
-	part := pointintime.Turn{Turn: t.Turn, Time: t.Time}.Part()
+	part := pointintime.Turn{Turn: t.Turn, Time: t.Time, Marked: t.Marked}.Part()
 	part.Actor.Kind = s.id.Kind
 	return part
 }
@@ -98,7 +110,7 @@ func (s *turnSelection) text(end time.Time) string {
 	if s.repair != "" {
 		return "repair " + s.repair
 	}
-	return term.Printable(strings.Join(s.methods, ", ")) + " " + s.periodText(end)
+	return term.Printable(s.byRelease.text(s.methods)) + " " + s.periodText(end)
 }
 
 func (s *turnSelection) periodText(end time.Time) string {
@@ -118,6 +130,7 @@ func (s *turnSelection) exactFlags(end time.Time) (flags []string) {
 	if s.repair != "" {
 		return []string{"--repair", s.repair}
 	}
+	flags = s.byRelease.flags()
 	for _, method := range s.methods {
 		flags = append(flags, "--method", method)
 	}
@@ -134,6 +147,7 @@ type selectedTurns struct {
 	changed map[string]bool
 	// These count the other effects of the selected turns.
 	sends, tasks, cancellations, events, timers, relations int
+	ofRelease                                              releaseCounts
 	// receivers has the kinds and methods of the sends.
 	receivers map[string]bool
 	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
@@ -176,6 +190,10 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 		return nil, err
 	}
 	defer archive.Close()
+	if s.byRelease.name != "" {
+		s.byRelease.warnOfDeploys(ctx, s.env, nodes, archive.Earliest())
+		s.since.Time = cmp.Or(s.since.Time, archive.Earliest())
+	}
 	if err := s.checkCovered(archive, now); err != nil {
 		return nil, err
 	}
@@ -233,6 +251,7 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive, f *selectedTurns) error {
 	state, err := s.replayWith(ctx, archive, pointintime.Config{
 		Only: s.id, Transactions: func(tx *pointintime.Transaction) { s.takeTransaction(f, tx) },
+		Mark: s.marker(&f.ofRelease),
 		Keep: func(t pointintime.Turn) (bool, error) {
 			if t.Time.Before(s.since.Time) {
 				return true, nil
@@ -309,7 +328,7 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 		return err
 	}
 	f.changed[part.Method] = f.changed[part.Method] || selected
-	return f.turns.Add(actordata.Turn{Turn: t.Turn, Time: t.Time})
+	return f.turns.Add(actordata.Turn{Turn: t.Turn, Time: t.Time, Marked: t.Marked})
 }
 
 // takeTransaction takes any transaction after the base backup. One selected turn selects all its turns.
@@ -354,17 +373,20 @@ func (s *turnSelection) checkMatches(f *selectedTurns) error {
 	if s.id.Key != "" {
 		target = term.Printable(s.id.String())
 	}
+	s.byRelease.report(s.env, &f.ofRelease)
 	switch {
 	case slices.Contains(slices.Collect(maps.Values(f.changed)), true):
 	case s.repair != "":
 		return exit.Errorf(exit.NotFound, "repair %s has not changed %s up to %s", s.repair, target, clockText(f.end))
+	case s.byRelease.name != "":
+		return s.byRelease.noMatch(&f.ofRelease, target+" "+s.periodText(f.end))
 	default:
 		return exit.Errorf(exit.NotFound, "no turn of %s changed %s %s; methods with changes since its start: [%s]",
 			term.Printable(strings.Join(s.methods, " or ")), target, s.periodText(f.end),
 			term.Printable(strings.Join(slices.Sorted(maps.Keys(f.changed)), ", ")))
 	}
 	for _, method := range s.methods {
-		if !f.changed[method] {
+		if !f.changed[method] && !s.byRelease.ifDifferent {
 			fmt.Fprintf(s.env.Err, "warning: no turn of %s changed %s in this period\n", term.Printable(method), target)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -153,6 +155,8 @@ type backupView struct {
 	Took       string       `json:"took,omitempty"`
 	Kinds      []backupKind `json:"kinds"`
 	Files      []backupFile `json:"files"`
+	// Releases are those of the application on the members.
+	Releases []string `json:"releases,omitempty"`
 	// Lost are the partitions that a partial backup lacks.
 	Lost []uint64 `json:"lost_partitions,omitempty"`
 	// Skipped are the damaged actors and ranges of rows that a partial backup lacks.
@@ -180,7 +184,7 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 		Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
 		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000,
 		Attempts: m.GetAttempts(), Kinds: []backupKind{},
-		Lost: m.GetLost(), Skipped: m.GetSkipped(),
+		Lost: m.GetLost(), Skipped: m.GetSkipped(), Releases: protocol.ReleasesOf(m.GetTable()),
 	}
 	for _, k := range m.GetKinds() {
 		v.Kinds = append(v.Kinds, backupKind{k.GetKind(), k.GetVersion()})
@@ -213,6 +217,9 @@ func (v *backupView) text(p *term.Page) {
 		p.Linef("%s it lacks the lost %s; keep your last complete backup", p.Paint(term.Red, "partial:"), ring.Ranges(v.Lost))
 	}
 	skippedText(p, v.Skipped)
+	if len(v.Releases) > 0 {
+		p.Linef("release %s", term.Printable(strings.Join(v.Releases, ", ")))
+	}
 	if v.Encrypted {
 		p.Linef("encrypted with age")
 	}

@@ -80,6 +80,6 @@ func (a *Actor) Report(p Problem, detail string) {
 	defer all.mu.Unlock()
 	if f := all.of(p); !slices.Contains(a.reported, f) {
 		a.reported = append(a.reported, f)
-		f.add(Example{a.ID.Key, detail})
+		f.add(Example{Key: a.ID.Key, Detail: detail})
 	}
 }

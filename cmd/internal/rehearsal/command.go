@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ type flags struct {
 	from       cli.BackupSource
 	accept     []string
 	simulation simulation
+	turns      turnFlags
 	out        cli.Output
 }
 
@@ -24,8 +26,8 @@ type flags struct {
 func Command(env *cli.Env) *cobra.Command {
 	var f flags
 	c := &cobra.Command{
-		Use:   "rehearse BACKUP",
-		Short: "Try this program on the data of a backup before deploying it",
+		Use:   "rehearse {BACKUP | --live | --replay FILE}",
+		Short: "Try this program on a backup or on real requests before deploying it",
 		Long: `Checks this program against the data in a backup, and prints what a deploy
 would break, for how many actors, with examples. Run it with the new program.
 It needs no cluster, runs no task and changes nothing.
@@ -41,27 +43,45 @@ BACKUP is a directory, a tar file or s3://BUCKET/PREFIX. If several backups
 are below it, the newest complete one is used. Large partitions need an
 encrypted temporary file in TMPDIR.
 
-Exits with 8 if the release breaks something. Notes don't fail it.`,
+With --live, it instead runs a sample of a running cluster's turns again,
+without any effect, and prints how states, replies and effects would differ.
+That needs the permission read_state. --save keeps the turns for --replay.
+
+Exits with 8 if the release breaks something. Notes don't fail it. Exits
+with 9 if it could not compare some turns, or saw none.`,
 		Example: `  ringmaster rehearse monday.tar
   ringmaster rehearse backups --accept kind/coupon
-  ringmaster rehearse s3://backups/shop --identity-file backup.key -o json`,
-		Args: cli.Between(1, 1, "one backup"),
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c.Context(), env, args[0]) },
+  ringmaster rehearse s3://backups/shop --identity-file backup.key -o json
+  ringmaster rehearse --live --addr 10.0.0.5:7420 --duration 1m
+  ringmaster rehearse --replay turns.age --turn 17 --identity-file backup.key`,
+		Args: func(c *cobra.Command, args []string) error {
+			if f.turns.selected() {
+				return cli.Between(0, 0, "no backup with --live or --replay")(c, args)
+			}
+			return cli.Between(1, 1, "one backup, or --live")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := cmp.Or(f.out.Check(), f.turns.check(c)); err != nil {
+				return err
+			}
+			defer env.ReserveOut()()
+			if f.turns.selected() {
+				return f.rehearseTurns(c.Context(), env)
+			}
+			return f.run(c.Context(), env, args[0])
+		},
 	}
 	f.from.AddFlags(c)
 	f.from.AddAtFlag(c)
 	c.Flags().StringArrayVar(&f.accept, "accept", nil,
 		"`ID` of a finding that must not fail the rehearsal, or its start, such as timer/order; repeatable")
 	f.simulation.addFlags(c)
+	f.turns.addFlags(c)
 	f.out.AddFlags(c)
 	return c
 }
 
 func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
-	if err := f.out.Check(); err != nil {
-		return err
-	}
-	defer env.ReserveOut()()
 	if err := f.simulation.prepare(env); err != nil {
 		return err
 	}
@@ -85,20 +105,28 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	}
 	if err := env.Print(&f.out, report, func(p *term.Page) {
 		reportText(p, report)
-	}, func() []string { return failingIDs(report) }); err != nil {
+	}, func() []string { return failingIDs(&report.Verdict) }); err != nil {
 		return err
 	}
-	for _, pattern := range f.accept {
-		if !slices.ContainsFunc(report.Findings, func(f Finding) bool { return f.Accepted && f.Matches(pattern) }) {
-			env.Say("warning: --accept %s matches nothing that breaks", term.Printable(pattern))
-		}
-	}
-	if report.Breaks > 0 {
-		return exit.Errorf(exit.Check, "the release is not safe to deploy: fix %s, or pass --accept ID for intended changes",
-			term.Quantity(report.Breaks, "problem"))
+	if err := f.judge(env, &report.Verdict); err != nil {
+		return err
 	}
 	if sum := report.Simulation.Result; sum != nil {
 		return sum.RequireFinished()
+	}
+	return nil
+}
+
+// judge returns the error of a release that breaks something.
+func (f *flags) judge(env *cli.Env, v *Verdict) error {
+	for _, pattern := range f.accept {
+		if !slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Accepted && f.Matches(pattern) }) {
+			env.Say("warning: --accept %s matches nothing that breaks", term.Printable(pattern))
+		}
+	}
+	if v.Breaks > 0 {
+		return exit.Errorf(exit.Check, "the release is not safe to deploy: fix %s, or pass --accept ID for intended changes",
+			term.Quantity(v.Breaks, "problem"))
 	}
 	return nil
 }
@@ -112,7 +140,7 @@ func unreadable(ctx context.Context, location string, err error) error {
 }
 
 // failingIDs is the output of -o name.
-func failingIDs(r *Report) (ids []string) {
+func failingIDs(r *Verdict) (ids []string) {
 	for _, f := range r.Findings {
 		if id := term.Printable(f.ID); f.Fails() && !slices.Contains(ids, id) {
 			ids = append(ids, id)

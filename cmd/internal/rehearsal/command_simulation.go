@@ -32,7 +32,7 @@ func (s *simulation) addFlags(c *cobra.Command) {
 	job := &s.driver.Job
 	f.IntVar(&s.seeds, "seeds", 3, "number of seeds to simulate; 0: no simulation")
 	f.IntVar(&job.SampleSize, "sample", 300, "simulate at most this many actors of the backup")
-	f.DurationVar(&job.Duration, "duration", 20*time.Second, "virtual time with faults in each run")
+	f.DurationVar(&job.Duration, "duration", 20*time.Second, "virtual time with faults in each run; with --live, how long to sample")
 	f.StringSliceVar(&s.scenarios, "scenario", nil, "scenarios to run, or 'generated' for generated requests; default: all")
 	f.BoolVar(&job.AllowOverflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
 	f.DurationVar(&s.driver.TimeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")

@@ -2,7 +2,6 @@ package rehearsal
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +18,11 @@ func reportText(p *term.Page, r *Report) {
 	if p.Wide {
 		kindsTable(p, r.Kinds)
 	}
-	verdictText(p, r)
+	incomplete := ""
+	if s := r.Simulation; s != nil && s.Result != nil && s.Result.Unfinished != nil {
+		incomplete = "the simulation did not finish"
+	}
+	verdictText(p, &r.Verdict, incomplete)
 	b, c := r.Backup, r.Checked
 	summaryLine(p,
 		"backup", fmt.Sprintf("%s of %s, %s", term.Printable(b.Location), b.Time.Format(time.RFC3339), counted(b.Partitions, "partition")))
@@ -39,12 +42,17 @@ func findingText(p *term.Page, f Finding) {
 		head = p.Paint(term.Red, "BREAKS")
 	case f.Accepted:
 		head = p.Paint(term.Yellow, "accepted")
+	case f.Severity == Incomparable:
+		head = p.Paint(term.Yellow, "NOT COMPARABLE")
 	case f.AlreadyFailing:
 		head = p.Paint(term.Yellow, "already failing")
 	}
 	head += "  " + term.Printable(f.ID)
 	if f.Actors > 0 {
 		head += "  " + counted(f.Actors, "actor")
+	}
+	if f.Turns > 0 {
+		head += "  " + number(f.Turns) + " of " + counted(f.Of, "turn")
 	}
 	p.Data(head)
 	p.Wrapped("  ", "  ", term.Printable(f.Text+" "+f.Advice))
@@ -56,9 +64,13 @@ func examplesText(p *term.Page, f Finding) {
 	var plain []string
 	for _, e := range f.Examples {
 		actor := term.Printable(f.Kind + "/" + e.Key)
-		if e.Detail == "" {
+		switch {
+		case e.Turn > 0:
+			p.Data(fmt.Sprintf("    turn %d, %s: %s", e.Turn, actor, term.Printable(e.Request)))
+			p.Data("    " + term.Printable(e.Detail))
+		case e.Detail == "":
 			plain = append(plain, actor)
-		} else {
+		default:
 			p.Wrapped("    "+actor+": ", "      ", term.Printable(e.Detail))
 		}
 	}
@@ -67,23 +79,24 @@ func examplesText(p *term.Page, f Finding) {
 	}
 }
 
-func verdictText(p *term.Page, r *Report) {
+// verdictText adds the verdict. incomplete says why the rehearsal cannot pass, or is empty.
+func verdictText(p *term.Page, r *Verdict, incomplete string) {
 	verdict := p.Paint(term.Green, "PASSED")
 	parts := []string{"nothing breaks"}
-	accepted := len(slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.Accepted }))
+	accepted := r.count(func(f Finding) bool { return f.Accepted })
 	if r.Breaks > 0 {
 		verdict = p.Paint(term.Red, "FAILED")
 		parts = []string{counted(r.Breaks, "problem")}
-	} else if s := r.Simulation; s != nil && s.Result != nil && s.Result.Unfinished != nil {
+	} else if incomplete != "" {
 		verdict = p.Paint(term.Yellow, "INCOMPLETE")
-		parts = []string{"the simulation did not finish"}
+		parts = []string{incomplete}
 	} else if accepted > 0 {
 		parts = nil
 	}
 	if accepted > 0 {
 		parts = append(parts, counted(accepted, "accepted problem"))
 	}
-	if notes := len(r.Findings) - r.Breaks - accepted; notes > 0 {
+	if notes := r.count(func(f Finding) bool { return f.Severity == Note }); notes > 0 {
 		parts = append(parts, counted(notes, "note"))
 	}
 	p.Linef("%s  %s", verdict, strings.Join(parts, ", "))

@@ -13,7 +13,9 @@ type Severity string
 // The severities.
 const (
 	Breaks Severity = "breaks"
-	Note   Severity = "note"
+	// Incomparable is the severity of sampled turns that lack an input of the program.
+	Incomparable Severity = "incomparable"
+	Note         Severity = "note"
 )
 
 // Problem is something that a check has found. Equal problems form one [Finding], so its texts must
@@ -42,19 +44,24 @@ func (p Problem) existingIf(exists bool) Problem {
 
 // Finding is a problem with the actors that have it.
 type Finding struct {
-	// ID is the check, kind and subject, as in "timer/order/Remind". [Report.Add] sets it. Several findings may share one.
+	// ID is the check, kind and subject, as in "timer/order/Remind". [Verdict.Add] sets it. Several findings may share one.
 	ID string `json:"id"`
 	Problem
 	// Accepted is set if the problem breaks something, and the user has accepted that.
 	Accepted bool `json:"accepted"`
 	// Actors is 0 if the problem is not one of particular actors.
 	Actors int `json:"actors"`
-	// Examples are the actors with the first keys.
+	// Turns counts the sampled turns with the problem, and Of all those of their method.
+	Turns int `json:"turns,omitempty"`
+	Of    int `json:"of,omitempty"`
+	// Examples are the actors with the first keys, or the first sampled turn.
 	Examples []Example `json:"examples"`
 }
 
-// Matches reports whether a pattern is the finding's ID or its start up to a slash.
-func (f Finding) Matches(pattern string) bool { return strings.HasPrefix(f.ID+"/", pattern+"/") }
+// Matches reports whether a pattern is the finding's ID or its start up to a slash. In the field of a turn, a dot counts too.
+func (f Finding) Matches(pattern string) bool {
+	return strings.HasPrefix(f.ID+"/", pattern+"/") || (f.Check == turnCheck && strings.HasPrefix(f.ID, pattern+"."))
+}
 
 // Fails reports whether the finding fails the rehearsal.
 func (f Finding) Fails() bool { return f.Severity == Breaks && !f.Accepted }
@@ -63,6 +70,9 @@ func (f Finding) Fails() bool { return f.Severity == Breaks && !f.Accepted }
 type Example struct {
 	Key    string `json:"key"`
 	Detail string `json:"detail"`
+	// Turn is the number of a sampled turn, and Request its request.
+	Turn    int    `json:"turn,omitempty"`
+	Request string `json:"request,omitempty"`
 }
 
 const (

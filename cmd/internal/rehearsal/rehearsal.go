@@ -4,7 +4,9 @@
 // [Run] reads the backup once, and shows each actor and each undelivered send to a list of [Check]s.
 // The checks report [Problem]s, which the [Report] groups and counts.
 //
-// It guarantees:
+// With --live or --replay, the command instead compares sampled turns; see turns.go.
+//
+// [Run] guarantees:
 //
 //  1. No task runs, and no effect of a turn leaves the process.
 //  2. Memory does not grow with the states, buckets and timers. It grows by about 64 bytes for each
@@ -118,5 +120,5 @@ func (r *Rehearsal) noteGaps(report *Report) {
 // Report records that an actor of the problem's kind has the problem. It remembers the actor to count
 // it once, so use [Actor.Report] where possible.
 func (r *Rehearsal) Report(p Problem, key, detail string) {
-	r.findings.addOnce(p, Example{key, detail})
+	r.findings.addOnce(p, Example{Key: key, Detail: detail})
 }

@@ -84,9 +84,9 @@ func (c *fieldCheck) record(hits []compat.Hit, key string, owner bool) {
 			c.affected[h.Key] = a
 		}
 		if owner {
-			a.owners.add(Example{key, h.Where})
+			a.owners.add(Example{Key: key, Detail: h.Where})
 		} else {
-			a.parties.addOnce(Example{key, h.Where})
+			a.parties.addOnce(Example{Key: key, Detail: h.Where})
 		}
 	}
 }

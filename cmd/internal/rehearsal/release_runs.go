@@ -109,7 +109,7 @@ func (c *runCheck) record(a *Actor, problems []*replayProblem) {
 		g.steps.Add(p.Step)
 		if !slices.Contains(counted, g) {
 			counted = append(counted, g)
-			g.add(Example{a.ID.Key, p.Detail})
+			g.add(Example{Key: a.ID.Key, Detail: p.Detail})
 		}
 	}
 }

@@ -13,16 +13,21 @@ import (
 // Report is the result of a rehearsal.
 type Report struct {
 	Backup Backup `json:"backup"`
-	// Breaks counts the findings that fail the rehearsal.
-	Breaks int `json:"breaks"`
-	// Findings are sorted, those that break first.
-	Findings []Finding `json:"findings"`
+	Verdict
 	// Checked is the sum over Kinds.
 	Checked Counts       `json:"checked"`
 	Kinds   []KindCounts `json:"kinds"`
 	Release
 	// Simulation is nil if none ran.
 	Simulation *Simulation `json:"simulation"`
+}
+
+// Verdict has the findings of a rehearsal.
+type Verdict struct {
+	// Breaks counts the findings that fail the rehearsal.
+	Breaks int `json:"breaks"`
+	// Findings are sorted, those that break first.
+	Findings []Finding `json:"findings"`
 
 	accept []string
 }
@@ -38,20 +43,20 @@ type Backup struct {
 }
 
 func newReport(m *messages.BackupManifest, accept []string) *Report {
-	return &Report{Findings: []Finding{}, Kinds: []KindCounts{}, accept: accept, Backup: Backup{
+	return &Report{Verdict: Verdict{Findings: []Finding{}, accept: accept}, Kinds: []KindCounts{}, Backup: Backup{
 		ID: m.GetId(), Time: time.Unix(0, m.GetTime()).UTC(), Partitions: int(m.GetTable().GetPartitionCount()),
 		Lost: append([]uint64{}, m.GetLost()...),
 	}}
 }
 
 // Add adds findings.
-func (r *Report) Add(findings ...Finding) {
+func (r *Verdict) Add(findings ...Finding) {
 	for _, f := range findings {
 		if f.Examples == nil {
 			f.Examples = []Example{}
 		}
 		f.ID = strings.Join(slices.DeleteFunc([]string{f.Check, f.Kind, f.Subject}, func(part string) bool { return part == "" }), "/")
-		f.Accepted = f.Severity == Breaks && slices.ContainsFunc(r.accept, f.Matches)
+		f.Accepted = f.Severity != Note && slices.ContainsFunc(r.accept, f.Matches)
 		if f.Fails() {
 			r.Breaks++
 		}
@@ -61,6 +66,15 @@ func (r *Report) Add(findings ...Finding) {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Check, b.Check),
 			cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Text, b.Text), cmp.Compare(a.Advice, b.Advice))
 	})
+}
+
+func (r *Verdict) count(selects func(Finding) bool) (n int) {
+	for _, f := range r.Findings {
+		if selects(f) {
+			n++
+		}
+	}
+	return n
 }
 
 // Simulation is the result of running the scenarios on a sample of the backup.

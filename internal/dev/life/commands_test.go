@@ -18,7 +18,7 @@ var readOnly = []string{
 	"config", "config check", "config example", "config show", "dashboard", "debug", "debug bundle", "doctor",
 	"erasures", "events", "explain", "export", "failing", "help", "indexes", "join-token list", "keyring", "keyring list",
 	"kinds", "kinds describe", "kinds types", "members", "partitions", "probe", "rebalance", "rebalance plan", "rebalance status",
-	"recover", "recover plan", "rehearse", "ring", "status", "subscription", "subscription list", "subscription listen",
+	"recover", "recover plan", "rehearse", "releases", "ring", "status", "subscription", "subscription list", "subscription listen",
 	"subscription show", "tasks", "topics", "tree", "upgrade", "upgrade status", "version", "watch", "workflow", "workflow follow",
 	"workflow list", "workflow replay", "workflow save", "workflow status", "workflow steps", "workflow versions", "workflow wait",
 }

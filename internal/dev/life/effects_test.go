@@ -21,6 +21,7 @@ var unusedEffects = map[string]string{
 	"Version":         "it needs a state of an earlier release, as after the action 'migrate'",
 	"DependsOnCaller": "it only selects which live queries share a reply",
 	"DependsOnTime":   "it only makes a live query run again",
+	"Sample":          "only nodes set it; the action 'undo a release' needs it",
 	"Spans":           "traces are not stored",
 }
 

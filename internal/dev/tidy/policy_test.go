@@ -26,7 +26,7 @@ var layers = []layer{
 		"internal/protocol", "internal/attempt", "internal/backoff", "internal/crashes", "internal/english", "internal/history",
 		"internal/errtext", "internal/feature",
 	}},
-	{name: "behaviors", deterministic: true, packages: []string{"actors", "actors/internal/topic"}},
+	{name: "behaviors", deterministic: true, packages: []string{"actors", "actors/internal/topic", "internal/turnwatch"}},
 	{name: "libraries", deterministic: true, packages: []string{
 		"actors/workflow/...", "actors/scenario", "actors/actorstest", "internal/runlist", "internal/rundebug",
 	}},

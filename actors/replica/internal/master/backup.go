@@ -101,6 +101,7 @@ func (m *Master) Hold(
 	if bs.pause == nil {
 		bs.pause = &backupPause{id: id, until: m.env.Tick + ticks}
 		m.mode.Set(shared.BlockPaused, true)
+		m.pipeline.untilRelease = 0
 	}
 	bs.pause.holds = append(bs.pause.holds, &hold{pt: pt, reply: reply})
 	m.env.At("replica.hold")

@@ -68,6 +68,7 @@ func (m *Master) proposeBatch(b *batch) bool {
 	m.outbox.ReportDelivered(b.entry)
 	m.clock.Stamp(b.entry)
 	b.entry.TagsAnswers = len(b.answers) > 0 && m.env.Writes(feature.Erasures)
+	m.nameRelease(b.entry)
 	if b.erases {
 		m.completeErasures(b)
 	}
@@ -99,6 +100,21 @@ func (m *Master) proposeBatch(b *batch) bool {
 		shared.Invariant(false, "entry %d was proposed, but the log ends at %d", b.index, last)
 	}
 	return true
+}
+
+// nameRelease names the release in so few entries that it costs one byte for each turn; see messages.Entry.Release. Readers of
+// the archive start at a backup, so the first entry after its pause has the name.
+func (m *Master) nameRelease(e *messages.Entry) {
+	const tagAndLength = 2
+	p := m.pipeline
+	if p.untilRelease <= 0 && m.env.Writes(feature.Releases) {
+		e.Release = m.env.Cfg.Release
+		p.untilRelease = len(e.GetRelease()) + tagAndLength
+	}
+	p.untilRelease -= max(len(e.GetTurns()), 1)
+	if m.mode.Is(shared.BlockPaused) {
+		p.untilRelease = 0
+	}
 }
 
 // ProposeSplit proposes the entry that starts new groups at some partitions, and returns its index.

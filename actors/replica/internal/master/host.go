@@ -47,7 +47,7 @@ func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
 		programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
 			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
-			Costs: costs, Workers: cfg.Workers, Crashes: cfg.Crashes,
+			Costs: costs, Workers: cfg.Workers, Crashes: cfg.Crashes, Watch: cfg.Turns,
 			Host: library.Host{
 				Level: node.WritableLevel, ActivationBytes: cfg.Limits.ActivationBytes,
 				Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),

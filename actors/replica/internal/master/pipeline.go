@@ -63,6 +63,8 @@ type pipeline struct {
 	newest []*batch
 	// keepsOpen is set while the turns of a local transaction are recorded.
 	keepsOpen bool
+	// untilRelease is the number of turns after which an entry names the release again.
+	untilRelease int
 }
 
 // batch collects the effects of many turns, which become one log entry. Its fields show its stage:

@@ -20,7 +20,7 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
 		Reply: done.Reply, Buckets: done.Buckets, Sends: done.Sends, Timers: done.Timers, Events: done.Events, Works: done.Works,
-		Cause: c.GetCause(), Caller: c.GetCaller(), DurationUs: t.tookMicroseconds(), Asked: t.asked(),
+		Cause: c.GetCause(), Caller: c.GetCaller(), DurationUs: t.tookMicroseconds(), Asked: t.asked(), Sample: done.Sample,
 	}
 	if t.session != nil {
 		e.Request = c.GetRequest()
@@ -59,14 +59,14 @@ func preparedBytes(row *messages.PreparedTurn) int {
 	}
 	s := row.GetSends()[0]
 	return 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + len(e.GetAsked()) + turnOverhead +
-		len(s.GetKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead
+		len(s.GetKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead + len(e.GetSample())
 }
 
 // effectsOf returns the effects of a prepared turn. The recorder changes sends, timers and tasks, so they are copies.
 func effectsOf(row *messages.PreparedTurn) *actors.Effects {
 	e := row.GetTurn()
 	done := &actors.Effects{
-		Reply: e.GetReply(), State: e.GetState().GetWhole(), Version: e.GetBehaviorVersion(),
+		Reply: e.GetReply(), State: e.GetState().GetWhole(), Version: e.GetBehaviorVersion(), Sample: e.GetSample(),
 		Deleted: e.GetState().GetDeleted(), Erased: e.Erasure != nil, Buckets: e.GetBuckets(), Events: e.GetEvents(),
 		Sends: cloneAll(e.GetSends()), Timers: cloneAll(e.GetTimers()), Works: cloneAll(e.GetWorks()),
 	}

@@ -89,7 +89,8 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	b = appendNumber(b, 29, uint64(t.DurationUs))
 	b = appendBytes(b, 30, t.Caller)
 	b = appendNumber(b, 31, uint64(t.Offset))
-	return size.fill(appendBytes(b, 32, t.Asked))
+	b = appendBytes(b, 32, t.Asked)
+	return size.fill(appendBytes(b, 33, t.Sample))
 }
 
 // length is the space for a message's length, from one offset to another.

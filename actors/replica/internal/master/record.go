@@ -61,14 +61,14 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	a.readLocks = nil // only an expiry gets here in spite of them
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
-		Reply: done.Reply, Rejection: done.Rejection, Asked: t.asked(),
+		Reply: done.Reply, Rejection: done.Rejection, Asked: t.asked(), Sample: done.Sample,
 	}
 	if len(rc.verdicts.actors) > 0 {
 		rc.verdicts.recorded(a, t, done)
 	}
 	rc.indexes[a.pt.Offset].record(a, done)
 	before := a.state
-	size := rc.recordState(a, done, e) + len(e.GetAsked())
+	size := rc.recordState(a, done, e) + len(e.GetAsked()) + len(e.GetSample())
 	if !done.Deleted {
 		size += rc.recordBuckets(a, done, e)
 	}
@@ -338,7 +338,7 @@ func otherEffectsBytes(e *messages.Turn) int {
 // broadcastBytes counts toward an entry's size although the entry lacks broadcasts, so that the limit of entries bounds them.
 func broadcastBytes(list []*messages.Broadcast) (n int) {
 	for _, b := range list {
-		n += len(b.GetJson())
+		n += protocol.BroadcastBytes(b)
 	}
 	return n
 }

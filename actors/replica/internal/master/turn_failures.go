@@ -64,6 +64,7 @@ func (rn *runner) abortTurn(a *activation) {
 	rn.env.LoggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
 	rn.env.ObserveAt(a.pt.Number, shared.EventOverstay, 0, a.ID.String(), "")
 	rn.countFailure(a, culprit, true, culprit.Name()+" did not return")
+	rn.host.Turns.CountTimeout(&run.Batch, rn.turnTime(a))
 	a.running = nil
 	rn.active.pool.End(a)
 	rn.active.release(a)

@@ -316,6 +316,7 @@ func (rs *staleReaders) ticked() {
 		name := run.Turns[culprit].Name()
 		rs.env.Logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
 		rs.env.Observe(shared.EventOverstay, 0, a.ID.String(), "")
+		rs.turns.CountTimeout(&run.Batch, time.Duration(limit)*limits.Tick)
 		for i, rd := range rs.abort(a) {
 			if i != culprit {
 				rs.stale.retry(rd)

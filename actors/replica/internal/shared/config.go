@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,6 +49,10 @@ type Config struct {
 	Subscription func(key string)
 	// Broadcast receives the broadcasts of committed turns, on the loop; it may be nil.
 	Broadcast func(*messages.Broadcast)
+	// Turns counts and samples turns; it may be nil.
+	Turns *turnwatch.Node
+	// Release names the application's release in the log; it may be empty.
+	Release string
 	// Panicked receives the stack of each handler that panicked, on the loop; it may be nil.
 	Panicked func(id actors.ActorID, stack []byte)
 	// KindsOf returns the kinds of actors that another node serves; empty: unknown. Any

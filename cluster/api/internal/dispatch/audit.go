@@ -152,6 +152,7 @@ func (a *Auditor) Flush() {
 		}
 		if line.repair != "" {
 			e.Target += " (repair " + line.repair + ")"
+			e.Repair, e.Actors = line.repair, line.count
 		}
 		a.Log.Record(e)
 	}

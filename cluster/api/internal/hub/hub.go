@@ -156,7 +156,7 @@ func (h *Hub) admit(q queryKey) (*liveQuery, *actors.Error) {
 		reg.bytes += q.bytes()
 	}
 	reg.subscribers++
-	protocol.LiveQueries.Add(1)
+	protocol.OpenStreams.Add(1)
 	h.engine.Metrics.subscribers.Inc()
 	return lq, nil
 }
@@ -213,7 +213,7 @@ func (h *Hub) leave() {
 	h.registry.mu.Lock()
 	defer h.registry.mu.Unlock()
 	h.registry.subscribers--
-	protocol.LiveQueries.Add(-1)
+	protocol.OpenStreams.Add(-1)
 	h.engine.Metrics.subscribers.Dec()
 }
 

@@ -186,7 +186,7 @@ func (s *Server) start(conn net.Conn, buffered *bufio.Reader, r *http.Request, r
 	}
 	s.open[sk] = struct{}{}
 	s.cfg.Metrics.open.Inc()
-	protocol.LiveQueries.Add(1)
+	protocol.OpenStreams.Add(1)
 	sk.start(bytes.Clone(early))
 	return true
 }
@@ -196,7 +196,7 @@ func (s *Server) remove(sk *socket) {
 	defer s.mu.Unlock()
 	delete(s.open, sk)
 	s.cfg.Metrics.open.Dec()
-	protocol.LiveQueries.Add(-1)
+	protocol.OpenStreams.Add(-1)
 	if s.draining && len(s.open) == 0 {
 		close(s.drained)
 	}

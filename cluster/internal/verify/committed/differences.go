@@ -2,12 +2,10 @@ package committed
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
@@ -15,30 +13,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// effect is one part of a turn's outcome.
-type effect struct {
-	// path names the part. Two effects with one path and one target differ only in their messages.
-	path, target string
-	typ          protoreflect.MessageType
-	message      []byte
-}
-
-func (e effect) String() string {
-	if e.typ == nil && len(e.message) == 0 && e.target != "" {
-		return e.target
-	}
-	return strings.TrimSpace(e.target + " " + schema.TextOf(e.typ, e.message))
-}
-
-func answerEffect(m *actors.Method, s consistency.Step) effect {
+func answerEffect(m *actors.Method, s consistency.Step) schema.Effect {
 	if s.Rejected != "" {
-		return effect{path: "reply", target: fmt.Sprintf("rejected %q", s.Rejected)}
+		return schema.Effect{Path: "reply", Target: fmt.Sprintf("rejected %q", s.Rejected)}
 	}
-	return effect{path: "reply", typ: m.Reply, message: s.Reply}
+	return schema.Effect{Path: "reply", Type: m.Reply, Message: s.Reply}
 }
 
 // effectsOf lists the outcome of a turn that outward encoded. before is the state that the turn found.
-func (l *Log) effectsOf(r *Turn, t *messages.Turn, before []byte) (list []effect) {
+func (l *Log) effectsOf(r *Turn, t *messages.Turn, before []byte) (list []schema.Effect) {
 	b := l.BehaviorOf(r)
 	request := func(kind, method string) protoreflect.MessageType {
 		if m := l.method(kind, method); m != nil {
@@ -52,60 +35,39 @@ func (l *Log) effectsOf(r *Turn, t *messages.Turn, before []byte) (list []effect
 	if t.GetState() != nil {
 		before = t.GetState().GetWhole()
 	}
-	list = append(list, effect{path: "state", typ: b.State(), message: before})
+	list = append(list, schema.Effect{Path: "state", Type: b.State(), Message: before})
 	for _, w := range t.GetBuckets() {
 		if w.GetDeleted() {
-			list = append(list, effect{path: entryName(w), target: "a deletion"})
+			list = append(list, schema.Effect{Path: entryName(w), Target: "a deletion"})
 		} else {
-			list = append(list, effect{entryName(w), "", bucketType(b, w.GetBucket()), w.GetValue()})
+			list = append(list, schema.Effect{Path: entryName(w), Type: bucketType(b, w.GetBucket()), Message: w.GetValue()})
 		}
 	}
 	for i, s := range t.GetSends() {
 		target := fmt.Sprintf("%s of %s/%s", s.GetMethod(), s.GetKind(), s.GetKey())
-		list = append(list, effect{fmt.Sprintf("sends[%d]", i), target, request(s.GetKind(), s.GetMethod()), s.GetPayload()})
+		list = append(list, schema.Effect{
+			Path: fmt.Sprintf("sends[%d]", i), Target: target, Type: request(s.GetKind(), s.GetMethod()), Message: s.GetPayload(),
+		})
 	}
 	for i, w := range t.GetWorks() {
 		typ, _ := TaskTypes(b, w.GetName())
-		list = append(list, effect{fmt.Sprintf("tasks[%d]", i), w.GetName(), typ, w.GetPayload()})
+		list = append(list, schema.Effect{Path: fmt.Sprintf("tasks[%d]", i), Target: w.GetName(), Type: typ, Message: w.GetPayload()})
 	}
 	for _, c := range t.GetTimers() {
-		e := effect{path: fmt.Sprintf("timers[%q]", c.GetName()), target: "a cancellation"}
+		e := schema.Effect{Path: fmt.Sprintf("timers[%q]", c.GetName()), Target: "a cancellation"}
 		if timer := c.GetTimer(); timer != nil {
-			e.target = timer.GetMethod()
-			e.typ = request(b.Kind(), timer.GetMethod())
-			e.message = timer.GetPayload()
+			e.Target = timer.GetMethod()
+			e.Type = request(b.Kind(), timer.GetMethod())
+			e.Message = timer.GetPayload()
 		}
 		list = append(list, e)
 	}
 	for i, e := range t.GetEvents() {
-		list = append(list, effect{fmt.Sprintf("events[%d]", i), e.GetType(), eventType(e), e.GetPayload()})
+		list = append(list, schema.Effect{
+			Path: fmt.Sprintf("events[%d]", i), Target: e.GetType(), Type: schema.EventType(e), Message: e.GetPayload(),
+		})
 	}
 	return list
-}
-
-func eventType(e *messages.Emitted) protoreflect.MessageType {
-	t, _ := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(e.GetType())) // nil prints as bytes
-	return t
-}
-
-func compareEffects(first, second []effect) (changes schema.Differences) {
-	for _, a := range first {
-		i := slices.IndexFunc(second, func(b effect) bool { return b.path == a.path })
-		switch {
-		case i < 0:
-			changes = append(changes, schema.Difference{Path: a.path, Before: a.String()})
-		case a.target == second[i].target:
-			changes = append(changes, schema.DiffEncoded(a.typ, a.message, second[i].message).Under(a.path)...)
-		default:
-			changes = append(changes, schema.Difference{Path: a.path, Before: a.String(), After: second[i].String()})
-		}
-	}
-	for _, b := range second {
-		if !slices.ContainsFunc(first, func(a effect) bool { return a.path == b.path }) {
-			changes = append(changes, schema.Difference{Path: b.path, After: b.String()})
-		}
-	}
-	return changes
 }
 
 // differences returns the lines that follow a violation about two outcomes of a turn.
@@ -115,7 +77,7 @@ func (l *Log) differences(r *Turn, before []byte, first, second result) string {
 		proto.Unmarshal(first.effects, a) != nil || proto.Unmarshal(second.effects, b) != nil {
 		return indented(schema.Differences{{Path: "outcome", Before: first.String(), After: second.String()}})
 	}
-	changes := compareEffects(l.effectsOf(r, a, before), l.effectsOf(r, b, before))
+	changes := schema.CompareEffects(l.effectsOf(r, a, before), l.effectsOf(r, b, before))
 	if len(changes) == 0 { // an option of an effect, or the message of a rejection
 		changes = schema.Diff(a, b)
 	}
@@ -133,7 +95,7 @@ func (r result) String() string {
 
 // answerDifferences is differences for two answers of a method.
 func answerDifferences(m *actors.Method, first, second consistency.Step) string {
-	return indented(compareEffects([]effect{answerEffect(m, first)}, []effect{answerEffect(m, second)}))
+	return indented(schema.CompareEffects([]schema.Effect{answerEffect(m, first)}, []schema.Effect{answerEffect(m, second)}))
 }
 
 // indented returns changes as lines to append to a text.

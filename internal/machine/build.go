@@ -1,10 +1,15 @@
-package term
+package machine
 
 import (
+	"encoding/hex"
+	"hash/crc32"
+	"io"
+	"os"
 	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // pseudoVersion matches the versions that Go gives to commits without a tag.
@@ -46,3 +51,44 @@ func SourceCommit(info *debug.BuildInfo, module string) string {
 
 // ShortHash shortens the hash of a commit to the length that Go uses in versions.
 func ShortHash(hash string) string { return hash[:min(len(hash), 12)] }
+
+// ReleaseBytesMax limits the name of a release.
+const ReleaseBytesMax = 64
+
+// Release returns the name of this program's release, from its build information.
+var Release = sync.OnceValue(func() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		info = &debug.BuildInfo{}
+	}
+	return releaseOf(info, executableChecksum)
+})
+
+// releaseOf returns a program's tag or commit. Without one, or with uncommitted changes, a checksum tells builds apart.
+func releaseOf(info *debug.BuildInfo, checksum func() string) string {
+	commit, changed := strings.CutSuffix(SourceCommit(info, info.Main.Path), "+changes")
+	tag := info.Main.Version
+	switch {
+	case commit == "" || len(commit) > ReleaseBytesMax:
+		return "build-" + checksum()
+	case changed:
+		return commit + "+" + checksum()
+	case strings.HasPrefix(tag, "v") && !pseudoVersion.MatchString(tag) && len(tag) <= ReleaseBytesMax:
+		return tag
+	}
+	return commit
+}
+
+func executableChecksum() string {
+	name, _ := os.Executable() // Open reports an empty name
+	file, err := os.Open(name)
+	if err != nil {
+		return "unknown"
+	}
+	defer file.Close()
+	sum := crc32.NewIEEE()
+	if _, err := io.Copy(sum, file); err != nil {
+		return "unknown"
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}

@@ -1,4 +1,4 @@
-package term
+package machine
 
 import (
 	"runtime/debug"
@@ -46,6 +46,24 @@ func TestSourceCommit(t *testing.T) {
 	} {
 		if got := SourceCommit(&test.info, own); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestReleaseNames(t *testing.T) {
+	for _, test := range []struct{ version, commit, modified, want string }{
+		{"(devel)", "", "", "build-sum"},
+		{"v1.4.0", "", "", "v1.4.0"},
+		{"v1.4.0", "0123456789abcdef", "false", "v1.4.0"},
+		{"v1.4.0+dirty", "0123456789abcdef", "true", "0123456789ab+sum"},
+		{"v1.4.1-0.20300101000000-0123456789ab", "0123456789abcdef", "false", "0123456789ab"},
+	} {
+		info := &debug.BuildInfo{
+			Main:     debug.Module{Path: "shop", Version: test.version},
+			Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: test.commit}, {Key: "vcs.modified", Value: test.modified}},
+		}
+		if got := releaseOf(info, func() string { return "sum" }); got != test.want {
+			t.Errorf("%+v: got %q", test, got)
 		}
 	}
 }

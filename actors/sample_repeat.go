@@ -1,0 +1,115 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Repeat is for the engine: it runs a sampled turn on a private activation, without hooks. The result always has the state.
+// recorded is the state that the sampled turn left, upgraded to the behavior's version.
+//
+// An error means that the sample lacks something that the handler needs. If the handler panics, so does Repeat.
+func (b *Behavior) Repeat(
+	s *messages.TurnSample, among map[string]*Behavior, logger *slog.Logger,
+) (result *messages.TurnResult, recorded []byte, err error) {
+	store := library.NewSampledStore(s.GetBuckets())
+	a, recorded, err := b.loadSample(s, store)
+	if err != nil {
+		return resultOf(nil, err), nil, nil
+	}
+	defer func() {
+		if cache, ok := a.cache.(library.Closer); ok {
+			cache.Close()
+		}
+	}()
+	a.Among(among, true)
+	a.Elsewhere(func(kind string) bool { return usesKind(s, kind) })
+	a.SetHost(&library.Host{Repeats: true, Logger: logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes())})
+	effects, err := a.commandOrQuery(b.inputOf(s))
+	if store.Missed != nil {
+		return nil, nil, store.Missed
+	}
+	if asks := protocol.Unanswered(err); asks != nil {
+		return nil, nil, fmt.Errorf("it makes an ask of %s.%s that the recorded turn did not make", asks[0].Kind, asks[0].Method)
+	}
+	result = resultOf(&effects, err)
+	result.State = a.last
+	return result, recorded, nil
+}
+
+// loadSample returns the actor before a sampled turn, and its state after the turn.
+func (b *Behavior) loadSample(s *messages.TurnSample, store Buckets) (before *Activation, after []byte, err error) {
+	switch {
+	case b.byName[s.GetMethod()] == nil:
+		return nil, nil, failed(nil, "the program has no method %s.%s", b.kind, s.GetMethod())
+	case s.GetBehaviorVersion() > b.version:
+		return nil, nil, failed(nil, "the cluster runs version %d of %s, and the program has version %d",
+			s.GetBehaviorVersion(), b.kind, b.version)
+	}
+	id := ActorID{s.GetKind(), s.GetKey()}
+	stored := Stored{State: s.GetState(), Timers: s.GetTimers()}
+	if s.GetExists() {
+		stored.Version = s.GetBehaviorVersion()
+	}
+	before, err = b.load(encodePartial, id, stored, store)
+	switch {
+	case err != nil || s.GetResult().GetDeleted():
+		return before, nil, err
+	case s.GetResult().GetState() == nil:
+		return before, before.last, nil
+	}
+	left, err := b.load(encodePartial, id, Stored{State: s.GetResult().GetState(), Version: s.GetBehaviorVersion()}, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	return before, left.last, nil
+}
+
+// usesKind reports whether a sampled turn reached a kind, which another program may serve.
+func usesKind(s *messages.TurnSample, kind string) bool {
+	sends := slices.Concat(s.GetResult().GetSends(), s.GetResult().GetAtomicSends())
+	return slices.ContainsFunc(sends, func(send *messages.Send) bool { return send.GetKind() == kind }) ||
+		slices.ContainsFunc(s.GetAsks(), func(q *messages.SampledAsk) bool { return q.GetKind() == kind })
+}
+
+func (b *Behavior) inputOf(s *messages.TurnSample) Input {
+	in := Input{
+		Method: b.byName[s.GetMethod()], Payload: s.GetPayload(), Now: time.Unix(0, s.GetTime()), Seed: s.GetSeed(),
+		From: ActorID{s.GetFrom().GetKind(), s.GetFrom().GetKey()}, CorrelationID: s.GetCorrelationId(), Atomic: s.GetAtomic(),
+		Caller: s.GetCaller(), Claims: s.GetClaims(), Fired: s.GetFired(), Failure: s.GetFailure(),
+		Answers: protocol.Answers{Waits: int(s.GetAskWaits())},
+	}
+	if t := s.GetTask(); t != nil {
+		in.Task = &TaskInfo{
+			ID: t.GetId(), Actor: ActorID{s.GetKind(), s.GetKey()}, Name: t.GetName(), Label: t.GetLabel(), Attempt: int(t.GetAttempt()),
+		}
+	}
+	if s.GetTrace() != nil {
+		in.Span = sampledSpan{s.GetTrace()}
+	}
+	for _, q := range s.GetAsks() {
+		ask := &protocol.Ask{Kind: q.GetKind(), Key: q.GetKey(), Method: q.GetMethod(), Payload: q.GetPayload(), Reply: q.GetReply()}
+		in.Answers.Asks = append(in.Answers.Asks, ask)
+	}
+	return in
+}
+
+// sampledSpan records nothing. It has the identity of a sampled turn's span, which a workflow stores.
+type sampledSpan struct{ trace *messages.TraceContext }
+
+func (s sampledSpan) Context() *messages.TraceContext        { return proto.CloneOf(s.trace) }
+func (s sampledSpan) Child(string) TraceSpan                 { return s }
+func (s sampledSpan) Phase(string) TraceSpan                 { return s }
+func (sampledSpan) Into(ctx context.Context) context.Context { return ctx }
+func (sampledSpan) Set(string, any)                          {}
+func (sampledSpan) Fail(string)                              {}
+func (sampledSpan) End()                                     {}

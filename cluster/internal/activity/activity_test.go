@@ -1,0 +1,98 @@
+package activity
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+var noon = time.Date(2030, time.March, 1, 12, 0, 0, 0, time.UTC)
+
+// process is one start of a node whose calls and turns are the same.
+type process struct {
+	*Reader
+
+	ok, failed, slow uint64
+}
+
+func startProcess(dir, release string, now time.Time) *process {
+	p := &process{}
+	stats := func() []apitypes.CallStats {
+		all := p.ok + p.failed
+		return []apitypes.CallStats{{
+			Kind: "wallet", Method: "Pay", Results: map[string]uint64{"ok": p.ok, "panicked": p.failed},
+			Seconds: apitypes.Histogram{Bounds: []float64{0.01, 4}, Counts: []uint64{all - p.slow, all}, Count: all},
+		}}
+	}
+	cfg := Config{Dir: dir, Node: "n1", Release: release, Calls: stats, Turns: stats, Logger: slog.New(slog.DiscardHandler)}
+	p.Reader = &Reader{Own: Open(cfg, now), Others: func() []*messages.Member { return nil }}
+	return p
+}
+
+func TestLastDaySurvivesADeployInFixedSpace(t *testing.T) {
+	dir := t.TempDir()
+	p := startProcess(dir, "v1", noon)
+	now := noon
+	for ; now.Sub(noon) < 26*time.Hour; now = now.Add(fineStep) {
+		p.ok += 50
+		p.Own.step(now)
+	}
+	if steps := len(p.Own.record.Load.Steps); steps > 700 {
+		t.Errorf("the record has %d steps", steps)
+	}
+	p.Own.save()
+	view := startProcess(dir, "v2", now).load(t.Context(), now)
+	if age := now.Sub(view.Loads[0].Time); age < 23*time.Hour || len(view.Deploys) != 1 || view.Deploys[0].Release != "v2" {
+		t.Errorf("the view reaches back %v, and has the deploys %v", age, view.Deploys)
+	}
+	for _, l := range view.Loads {
+		if l.CallsPerSec != 5 || l.P50Millis != 5 {
+			t.Fatalf("got %+v, want 5 calls per second of 5 ms", l)
+		}
+	}
+}
+
+func TestReleasesAreComparedAfterARollback(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, fileName), []byte(`{"deploys":[`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var p *process
+	for i, release := range []string{"v1", "v2", "v1"} {
+		p = startProcess(dir, release, noon.Add(time.Duration(i)*time.Hour))
+		p.ok, p.failed = 1000, 1+uint64(i%2*100)
+		p.Own.save()
+	}
+	view, err := p.releases(t.Context(), "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m := view.Methods[0]; view.Old != "v1" || view.New != "v2" || m.Change != failsMore || m.Old.Turns != 2002 {
+		t.Errorf("got %+v", view)
+	}
+	if bad := view.Releases[0]; len(bad.Nodes) > 0 || !bad.Ended.Equal(noon.Add(2*time.Hour)) {
+		t.Errorf("got %+v, want a release that has ended", bad)
+	}
+	if _, err := p.releases(t.Context(), "", "V2"); err == nil {
+		t.Error("an unknown release is no error")
+	}
+}
+
+func TestAlertsLastAsLongAsTheirProblems(t *testing.T) {
+	p := startProcess("", "v1", noon)
+	for i, step := range []struct {
+		failed, slow uint64
+		alerts       int
+	}{{20, 0, 0}, {20, 20, 0}, {20, 20, 1}, {20, 20, 2}, {1, 1, 0}, {20, 20, 0}} {
+		p.ok, p.failed, p.slow = p.ok+100, p.failed+step.failed, p.slow+step.slow
+		p.Own.step(noon.Add(time.Duration(i) * fineStep))
+		if got := p.Own.Alerts(); len(got) != step.alerts {
+			t.Errorf("step %d: got %+v, want %d alerts", i, got, step.alerts)
+		}
+	}
+}

@@ -1,0 +1,204 @@
+package operatecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/samples"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// releaseFilter selects the turns that a release ran, or only those that it got wrong.
+type releaseFilter struct {
+	name        string
+	ifDifferent bool
+	given       func(flag string) bool
+	program     *samples.Program
+}
+
+// releaseCounts describes the turns that have changed the selected actors in the period.
+type releaseCounts struct {
+	// byRelease counts them. An unknown release has the name "".
+	byRelease map[string]int
+	// These count the selected release's turns that would store other data, that would differ only otherwise, and that can't be compared.
+	wrong, otherwise, incomparable int
+	// example describes the first incomparable turn.
+	example string
+}
+
+func (r *releaseFilter) addFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&r.name, "release", "", "undo the turns that the release with this `name` ran")
+	f.BoolVar(&r.ifDifferent, "if-different", false, "undo only the release's turns that would store other data with this program")
+	r.given = f.Changed
+	cli.DisableVariables(f, "release", "if-different")
+	c.MarkFlagsMutuallyExclusive("repair", "release")
+}
+
+func (r *releaseFilter) prepare(env *cli.Env, kind string) error {
+	r.name = strings.TrimSpace(r.name)
+	switch {
+	case r.name == "" && (r.ifDifferent || r.given("release")): // an unset shell variable must not select all releases
+		return exit.Errorf(exit.Usage, "name the release with --release; 'ringmaster releases' lists them")
+	case !r.ifDifferent:
+		return nil
+	case env.Behavior(kind) == nil:
+		return exit.Errorf(exit.Usage, "--if-different runs the handlers of %s, which this program lacks; use the fixed program", kind)
+	case r.name == machine.Release():
+		return exit.Errorf(exit.Usage, "this program is release %s; run --if-different with the fixed program", r.name)
+	}
+	r.program = samples.NewProgram(env.Behaviors)
+	r.program.TimeLimit = samples.DefaultTimeLimit
+	return nil
+}
+
+func (r *releaseFilter) flags() (flags []string) {
+	if r.name != "" {
+		flags = []string{"--release", r.name}
+	}
+	if r.ifDifferent {
+		flags = append(flags, "--if-different")
+	}
+	return flags
+}
+
+// text describes the selection, together with some methods.
+func (r *releaseFilter) text(methods []string) string {
+	text := strings.Join(methods, ", ")
+	if r.name != "" {
+		text = strings.TrimPrefix(text+" of release "+r.name, " of ")
+	}
+	if r.ifDifferent {
+		text = "the wrong turns of " + text
+	}
+	return text
+}
+
+// warnOfDeploys warns if the release ran before the archive's start, or still runs.
+func (r *releaseFilter) warnOfDeploys(ctx context.Context, env *cli.Env, nodes *nodeapi.Client, earliest time.Time) {
+	view, _ := nodeapi.Get[apitypes.ReleasesView](ctx, nodes, apitypes.ReleasesPath) // the repair does not need it
+	for _, release := range view.Releases {
+		if release.Name != r.name {
+			continue
+		}
+		if release.Started.Before(earliest) && !r.given("since") {
+			fmt.Fprintf(env.Err, "warning: release %s started at %s, but the archive has its turns only from %s on\n",
+				r.name, clockText(release.Started), clockText(earliest))
+		}
+		if len(release.Nodes) > 0 {
+			fmt.Fprintf(env.Err, "warning: release %s still runs on %s; its later turns need another repair\n",
+				r.name, strings.Join(release.Nodes, ", "))
+		}
+	}
+}
+
+// marker returns pointintime.Config.Mark for one replay.
+func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) bool {
+	r := &s.byRelease
+	if r.name == "" {
+		return nil
+	}
+	counts.byRelease = map[string]int{}
+	return func(t pointintime.Turn) bool {
+		inTransaction := t.GetDecides() || t.GetLocal() != nil || t.GetCause().GetAtomic() != nil
+		if t.GetRejection() != nil || !protocol.IsHandler(t.GetMethod()) || !s.inScope(t.Part()) {
+			return false
+		}
+		if t.GetErasure() != nil || (!inTransaction && !protocol.ChangesData(t.Turn)) { // it has nothing to undo, and no inputs
+			return t.Release == r.name && !r.ifDifferent
+		}
+		counts.byRelease[t.Release]++
+		return t.Release == r.name && (!r.ifDifferent || r.isWrong(t, counts))
+	}
+}
+
+func (r *releaseFilter) isWrong(t pointintime.Turn, counts *releaseCounts) bool {
+	c, err := r.compare(t)
+	switch {
+	case err != nil:
+		counts.incomparable++
+		if counts.example == "" {
+			counts.example = fmt.Sprintf("%s of %s/%s at %s: %v", t.GetMethod(), t.GetKind(), t.GetKey(), clockText(t.Time), err)
+		}
+	case c.ChangesData():
+		counts.wrong++
+		return true
+	case len(c.Differences) > 0:
+		counts.otherwise++
+	}
+	return false
+}
+
+// compare runs a turn again. A failure says nothing about the correct result.
+func (r *releaseFilter) compare(t pointintime.Turn) (c samples.Comparison, err error) {
+	if len(t.GetSample()) == 0 {
+		return c, errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
+	}
+	s := &messages.TurnSample{}
+	if err := proto.Unmarshal(t.GetSample(), s); err != nil {
+		return c, err
+	}
+	c = r.program.Compare(s)
+	if failure := c.Result.GetFailure(); failure != "" {
+		return c, errors.New("it fails with this program: " + failure)
+	}
+	return c, c.Incomparable
+}
+
+// report says what the filter has left out.
+func (r *releaseFilter) report(env *cli.Env, counts *releaseCounts) {
+	if n := counts.byRelease[""]; n > 0 {
+		fmt.Fprintf(env.Err, "warning: the archive lacks the release of %s from before feature level 5; select them with --method\n",
+			english.Count(n, "turn"))
+	}
+	if compared := counts.byRelease[r.name] - counts.incomparable; r.ifDifferent && compared > 0 {
+		env.Say("ran %s of release %s again: %d would store other data", english.Count(compared, "turn"), r.name, counts.wrong)
+	}
+	if counts.otherwise > 0 {
+		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n",
+			english.Count(counts.otherwise, "turn"))
+	}
+	if counts.incomparable > 0 {
+		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n",
+			english.Count(counts.incomparable, "turn"), term.Printable(counts.example))
+	}
+}
+
+// incomplete returns an error if wrong turns may remain.
+func (counts *releaseCounts) incomplete() error {
+	if counts.incomparable == 0 {
+		return nil
+	}
+	return exit.Errorf(exit.Incomplete, "left %s that may be wrong; select them with --method or --only, without --if-different",
+		english.Count(counts.incomparable, "turn"))
+}
+
+// noMatch returns the error of a filter that has selected nothing. scope names the actors and the period.
+func (r *releaseFilter) noMatch(counts *releaseCounts, scope string) error {
+	if err := counts.incomplete(); err != nil {
+		return err
+	}
+	if counts.byRelease[r.name] > 0 && r.ifDifferent {
+		return exit.Errorf(exit.NotFound, "this program would store the same data as release %s; is it the fixed program?", r.name)
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(counts.byRelease)), func(name string) bool { return name == "" })
+	return exit.Errorf(exit.NotFound, "no selected turn of release %s changed %s; releases with such changes: [%s]",
+		term.Printable(r.name), scope, term.Printable(strings.Join(names, ", ")))
+}

@@ -1,0 +1,171 @@
+package rehearsal
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/samples"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// turnCheck is the check of all findings about sampled turns.
+const turnCheck = "turn"
+
+// turnReport is the result of a rehearsal on sampled turns.
+type turnReport struct {
+	Verdict
+
+	turnCounts
+	// Methods is indexed by KIND.METHOD. Unseen lists the program's other methods.
+	Methods map[string]*turnCounts `json:"methods"`
+	Unseen  []string               `json:"unseen"`
+	// Releases ran the recorded turns.
+	Releases []string `json:"releases"`
+	sampleGaps
+	// Incomplete says why the rehearsal cannot pass, even if nothing breaks.
+	Incomplete string `json:"incomplete"`
+}
+
+// sampleGaps describes what a sample lacks.
+type sampleGaps struct {
+	// Dropped counts the turns that came faster than the command ran them. TooLarge is indexed like Methods.
+	Dropped  uint64            `json:"dropped"`
+	TooLarge map[string]uint64 `json:"too_large"`
+	// Unsampled maps the members that sent nothing to the cause.
+	Unsampled map[string]string `json:"unsampled_nodes"`
+}
+
+type turnCounts struct {
+	Turns        int `json:"turns"`
+	Different    int `json:"different"`
+	Incomparable int `json:"incomparable"`
+}
+
+func (n *turnCounts) add(c samples.Comparison) {
+	n.Turns++
+	if c.Incomparable != nil {
+		n.Incomparable++
+	} else if len(c.Differences) > 0 {
+		n.Different++
+	}
+}
+
+// turnComparer runs turns again, and groups their differences by method and field.
+type turnComparer struct {
+	program  *samples.Program
+	report   *turnReport
+	findings map[methodField]*Finding
+	// fields counts the findings of each method.
+	fields map[string]int
+}
+
+type methodField struct{ method, field string }
+
+func newTurnComparer(program *samples.Program, accept []string) *turnComparer {
+	return &turnComparer{
+		program: program, findings: map[methodField]*Finding{}, fields: map[string]int{},
+		report: &turnReport{
+			Verdict: Verdict{Findings: []Finding{}, accept: accept}, Methods: map[string]*turnCounts{}, Unseen: []string{},
+			Releases: []string{}, sampleGaps: sampleGaps{TooLarge: map[string]uint64{}, Unsampled: map[string]string{}},
+		},
+	}
+}
+
+// compare takes the turn with a number.
+func (tc *turnComparer) compare(s *messages.TurnSample, number int) samples.Comparison {
+	c := tc.program.Compare(s)
+	r := tc.report
+	method := s.GetKind() + "." + s.GetMethod()
+	if r.Methods[method] == nil {
+		r.Methods[method] = &turnCounts{}
+	}
+	r.Methods[method].add(c)
+	r.add(c)
+	if !slices.Contains(r.Releases, s.GetRelease()) {
+		r.Releases = append(r.Releases, s.GetRelease())
+	}
+	for p, detail := range problemsOf(s, c) {
+		key := methodField{method, p.Subject}
+		if tc.findings[key] == nil && tc.fields[method] >= findingsMax && p.Severity == Breaks {
+			key.field = "others" // the names of buckets may come from the data
+		}
+		if tc.findings[key] == nil {
+			tc.fields[method]++
+			p.Check = turnCheck
+			p.Kind = s.GetKind()
+			p.Subject = s.GetMethod() + "/" + key.field
+			example := Example{Key: s.GetKey(), Detail: schema.Clip(detail, detailBytesMax), Turn: number, Request: tc.program.Request(s)}
+			tc.findings[key] = &Finding{Problem: p, Examples: []Example{example}}
+		}
+		tc.findings[key].Turns++
+	}
+	return c
+}
+
+// problemsOf maps the problems of a turn to their details. The subjects lack the method.
+func problemsOf(s *messages.TurnSample, c samples.Comparison) map[Problem]string {
+	failed := s.GetResult().GetFailure()
+	fails := c.Result.GetFailure()
+	switch {
+	case c.Incomparable != nil:
+		return map[Problem]string{{
+			Subject: "incomparable", Severity: Incomparable, Text: "The program needs an input that the samples lack.",
+			Advice: "Test the method in another way, and accept this finding.",
+		}: c.Incomparable.Error()}
+	case failed != "" && fails != "":
+		return map[Problem]string{{
+			Subject: "failing", Severity: Note, AlreadyFailing: true, Text: "The turns fail in the cluster, and with this program.",
+		}: fails}
+	case failed != "":
+		return map[Problem]string{{
+			Subject: "fixed", Severity: Note, Text: "The turns fail in the cluster, but not with this program.",
+		}: c.Differences[0].String()}
+	case fails != "":
+		return map[Problem]string{{Subject: "fails", Severity: Breaks, Text: "The turns would fail."}: fails}
+	}
+	problems := map[Problem]string{}
+	for _, d := range slices.Backward(c.Differences) {
+		problems[Problem{Subject: samples.Field(d), Severity: Breaks, Text: "The turns would have another result."}] = d.String()
+	}
+	return problems
+}
+
+// finish completes the report. It names the methods of the behaviors that had no turn.
+func (tc *turnComparer) finish(behaviors []*actors.Behavior) *turnReport {
+	r := tc.report
+	for key, f := range tc.findings {
+		f.Of = r.Methods[key.method].Turns
+		r.Add(*f)
+	}
+	for _, b := range behaviors {
+		r.Unseen = append(r.Unseen, unseenMethods(b, r.Methods)...)
+	}
+	slices.Sort(r.Unseen)
+	slices.Sort(r.Releases)
+	switch {
+	case r.Turns == 0:
+		r.Incomplete = "no turn was sampled"
+	case r.count(func(f Finding) bool { return f.Severity == Incomparable && !f.Accepted }) > 0:
+		r.Incomplete = "some turns are not comparable"
+	}
+	return r
+}
+
+// unseenMethods returns KIND.* if no method was seen.
+func unseenMethods(b *actors.Behavior, seen map[string]*turnCounts) (unseen []string) {
+	handlers := slices.DeleteFunc(b.Methods(), func(m *actors.Method) bool { return protocol.IsRelationMethod(m.Name) })
+	for _, m := range handlers {
+		if seen[m.String()] == nil {
+			unseen = append(unseen, m.String())
+		}
+	}
+	if len(unseen) == len(handlers) {
+		return []string{b.Kind() + ".*"}
+	}
+	return unseen
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,182 @@
+package samples
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The starts of the paths that concern stored data.
+const outcomePath, statePath, bucketsPath, atomicPath = "outcome", "state", "buckets", "atomic"
+
+// Outcome describes how a turn ended.
+func Outcome(r *messages.TurnResult) string {
+	const failureShown = 200
+	switch {
+	case r.GetFailure() != "":
+		return "failed " + strconv.Quote(schema.Clip(r.GetFailure(), failureShown))
+	case r.GetRejection() != nil:
+		return "rejected " + strconv.Quote(r.GetRejection().GetCode())
+	case r.GetErased():
+		return "erased the actor"
+	case r.GetDeleted():
+		return "deleted the actor"
+	}
+	return "ok"
+}
+
+// differences compares a result with the recorded one. Another outcome implies the other differences, so it hides them.
+func (p *Program) differences(s *messages.TurnSample, recordedState []byte, result *messages.TurnResult) schema.Differences {
+	recorded := s.GetResult()
+	if recorded.GetFailure() != "" && result.GetFailure() != "" {
+		return nil
+	}
+	if Outcome(recorded) != Outcome(result) {
+		return schema.Differences{{Path: outcomePath, Before: Outcome(recorded), After: Outcome(result)}}
+	}
+	before := p.effectsOf(s, recorded, recordedState)
+	after := p.effectsOf(s, result, result.GetState())
+	changes := schema.CompareEffects(before.all, after.all)
+	if len(changes) == 0 && !slices.Equal(before.order, after.order) {
+		return schema.Differences{{Path: "order", Before: strings.Join(before.order, ", "), After: strings.Join(after.order, ", ")}}
+	}
+	if p.behaviors[s.GetKind()].Hints().Workflow != nil { // a parked run stores the lines of its build
+		changes = slices.DeleteFunc(changes, func(d schema.Difference) bool { return strings.HasSuffix(d.Path, ".parked.stack") })
+	}
+	return changes
+}
+
+// effectList has the effects of a turn. Their paths count each method or type separately, so one more effect shifts no others.
+type effectList struct {
+	all    []schema.Effect
+	counts map[string]int
+	// order has the paths of the effects whose order matters.
+	order []string
+}
+
+func (l *effectList) add(e schema.Effect) { l.all = append(l.all, e) }
+
+func (l *effectList) addNumbered(e schema.Effect) {
+	number := l.counts[e.Path]
+	l.counts[e.Path]++
+	e.Path += "[" + strconv.Itoa(number) + "]"
+	l.add(e)
+}
+
+func (l *effectList) addOrdered(e schema.Effect) {
+	l.order = append(l.order, e.Path)
+	l.addNumbered(e)
+}
+
+func (p *Program) effectsOf(s *messages.TurnSample, r *messages.TurnResult, state []byte) *effectList {
+	b := p.behaviors[s.GetKind()]
+	method, _ := b.Method(s.GetMethod())
+	l := &effectList{counts: map[string]int{}}
+	l.add(schema.Effect{Path: statePath, Type: b.State(), Message: state})
+	l.add(schema.Effect{Path: "reply", Type: method.Reply, Message: r.GetReply()})
+	l.add(schema.Effect{Path: "rejection", Message: []byte(r.GetRejection().GetMessage())})
+	for _, w := range r.GetBuckets() {
+		e := schema.Effect{Path: fmt.Sprintf("%s.%s[%q]", bucketsPath, w.GetBucket(), w.GetKey()), Target: "a deletion"}
+		if !w.GetDeleted() {
+			e.Target = ""
+			e.Type = p.buckets[b.Kind()][w.GetBucket()]
+			e.Message = w.GetValue()
+		}
+		l.add(e)
+	}
+	for _, send := range r.GetAtomicSends() {
+		l.addOrdered(p.sendEffect(atomicPath, send))
+	}
+	for _, send := range r.GetSends() {
+		l.addOrdered(p.sendEffect("sends", send))
+	}
+	for _, c := range r.GetTimers() {
+		l.addNumbered(p.timerEffect(s, c))
+	}
+	for _, e := range r.GetEvents() {
+		l.addOrdered(schema.Effect{Path: "events." + e.GetType(), Type: schema.EventType(e), Message: e.GetPayload()})
+	}
+	for _, e := range r.GetBroadcasts() {
+		l.addOrdered(broadcastEffect(b.Broadcasts()[e.GetName()], e))
+	}
+	for _, task := range r.GetTasks() {
+		options := proto.CloneOf(task)
+		options.Payload = nil
+		e := schema.Effect{Path: "tasks." + task.GetName(), Message: task.GetPayload(), Options: options}
+		if defined, ok := b.Work(task.GetName()); ok {
+			e.Type = defined.Request
+		}
+		l.addNumbered(e)
+	}
+	for _, task := range r.GetCanceledTasks() {
+		l.addNumbered(schema.Effect{Path: "tasks." + task.GetName() + ".canceled", Target: strconv.Quote(task.GetLabel())})
+	}
+	for _, task := range r.GetStoppedTasks() {
+		l.addNumbered(schema.Effect{Path: "tasks." + task.GetName() + ".stopped", Target: strconv.Quote(task.GetLabel())})
+	}
+	return l
+}
+
+func (p *Program) sendEffect(part string, s *messages.Send) schema.Effect {
+	options := proto.CloneOf(s)
+	options.Payload = nil
+	return schema.Effect{
+		Path: part + "." + s.GetKind() + "." + s.GetMethod(), Target: "to " + strconv.Quote(s.GetKey()),
+		Type: p.request(s.GetKind(), s.GetMethod()), Message: s.GetPayload(), Options: options,
+	}
+}
+
+func (p *Program) timerEffect(s *messages.TurnSample, c *messages.TimerChange) schema.Effect {
+	timer := c.GetTimer()
+	if timer == nil {
+		return schema.Effect{Path: "timers.canceled", Target: strconv.Quote(c.GetName())}
+	}
+	e := schema.Effect{Path: "timers.expiry", Target: "in " + time.Duration(timer.GetDue()-s.GetTime()).String()}
+	if !protocol.IsExpiry(c) {
+		options := proto.CloneOf(c)
+		options.Timer.Payload = nil
+		e.Path = "timers." + timer.GetMethod()
+		e.Options = options
+		e.Type = p.request(s.GetKind(), timer.GetMethod())
+		e.Message = timer.GetPayload()
+	}
+	return e
+}
+
+// broadcastEffect converts a broadcast from JSON, whose spaces differ between builds.
+func broadcastEffect(t protoreflect.MessageType, b *messages.Broadcast) schema.Effect {
+	e := schema.Effect{Path: "broadcasts." + b.GetName(), Message: b.GetJson()}
+	if t == nil {
+		return e
+	}
+	if m := t.New().Interface(); protojson.Unmarshal(b.GetJson(), m) == nil {
+		e.Type = t
+		e.Message, _ = proto.Marshal(m) // it has just been decoded
+	}
+	return e
+}
+
+// request returns nil for a method that the program lacks.
+func (p *Program) request(kind, method string) protoreflect.MessageType {
+	if b := p.behaviors[kind]; b != nil {
+		if m, ok := b.Method(method); ok {
+			return m.Request
+		}
+	}
+	return nil
+}
+
+// Request describes the request of a turn in one line.
+func (p *Program) Request(s *messages.TurnSample) string {
+	return schema.TextOf(p.request(s.GetKind(), s.GetMethod()), s.GetPayload())
+}
