@@ -19,12 +19,16 @@ const compression = { level: 9, memLevel: 7 };
 
 /**
  * linesOnly leaves out uPlot's other types of charts, and its helper functions. uPlot assigns them to its export, so esbuild would
- * keep them. It also drops the styles of uPlot's title and legend, which no chart shows.
+ * keep them. It also drops the title, the legend, the focus, selections and all scales but linear ones, which no chart uses.
  */
 const linesOnly = {
   name: "lines only",
   setup({ onLoad }) {
-    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t?(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(?!pxRatio)\w+ += \w+);$/gm, "") }));
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8")
+        .replace(/^\t?(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(?!pxRatio)\w+ += \w+);$/gm, "")
+        .replace(/(?<!const )\b(showLegend|cursorFocus|select\.show)\b|[\w.]*\b(distr|scaleDistr|xScaleDistr) == (2|3|4|100)\b|(?<!\.)\bmode == 2\b/g, "false"),
+    }));
     onLoad({ filter: /uPlot\.min\.css$/ }, ({ path }) => ({ loader: "css", contents: readFileSync(path, "utf8").replace(/\.u-(title|legend|inline|series)[^}]*}/g, "") }));
   },
 };
@@ -36,6 +40,7 @@ export async function bundle() {
     entryPoints: ["src/main.tsx"],
     bundle: true,
     minify: true,
+    charset: "utf8",
     format: "esm",
     target: ["es2022"],
     jsx: "automatic",

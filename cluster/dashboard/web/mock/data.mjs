@@ -41,3 +41,23 @@ export function backups() {
     last_good: list[0], backups: list, failures: [{ number: 41, time: ago(300), node: "n1", cause: markup }], failures_in_a_row: 1,
   };
 }
+
+const hoursAgo = (hours) => new Date(Date.now() - hours * 3_600_000).toISOString();
+const longRelease = `registry.example/shop:${"0123456789".repeat(4)}`;
+
+export function lastDay() {
+  const load = (i) => ({ time: hoursAgo(24 - (i + 0.5) / 12), calls_per_s: 9000 + 6000 * Math.sin(i / 46), failed_per_s: 0, p50_ms: 1.2, p99_ms: 6 + (i % 3) });
+  const deploys = [{ time: hoursAgo(15), release: "v1.4.0" }, { time: hoursAgo(3), release: longRelease }];
+  return { loads: Array.from({ length: 288 }, (_, i) => load(i)), deploys, missing: [] };
+}
+
+export function releases() {
+  const figures = (turns, failed) => ({ turns, failed, rejected: 12, p50_ms: 0.01, p99_ms: 0.2 });
+  return {
+    releases: [{ name: longRelease, started: hoursAgo(3), nodes: ["n1"], ...figures(9000, 800) }, { name: "v1.4.0", started: hoursAgo(15), nodes: ["n2"], ...figures(4e8, 0) }],
+    old: "v1.4.0",
+    new: longRelease,
+    methods: [{ kind: "counter", method: "Add", old: figures(4e8, 0), new: figures(9000, 800), change: "fails more" }],
+    missing: ["n3"],
+  };
+}

@@ -94,6 +94,8 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     if (first === "counts") return answer(res, 200, { counts: ofKind(data.counts()) });
     if (first === "indexes") return answer(res, 200, { indexes: ofKind(data.indexes()) });
     if (first === "subscriptions") return answer(res, 200, second ? data.subscriptions().find((s) => s.name === url.searchParams.get("name")) : { subscriptions: data.subscriptions() });
+    if (first === "load") return answer(res, 200, data.lastDay());
+    if (first === "releases") return answer(res, 200, data.releases());
     if (first === "backups") return answer(res, 200, data.backups());
     if (first === "schema") return answer(res, 200, { kind: url.searchParams.get("kind"), ...schema });
     if (first === "masterships") return answer(res, 200, { node: node.name, changes: cluster.masterships.filter((c) => c.time >= (url.searchParams.get("since") ?? "")) });

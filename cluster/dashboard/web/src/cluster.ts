@@ -44,7 +44,7 @@ setInterval(() => {
   if (!document.hidden) now.value = time.now();
 }, 1000);
 
-/** historyMs is how far the charts reach back. */
+/** historyMs is how much of the stream the charts keep. */
 const historyMs = 3_600_000;
 
 /** apply merges a snapshot or a delta into the state. */

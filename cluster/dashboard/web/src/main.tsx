@@ -16,6 +16,7 @@ import { History } from "./pages/history";
 import { KindPage } from "./pages/kind";
 import { NodePage, Nodes } from "./pages/nodes";
 import { Overview, verdictLevel } from "./pages/overview";
+import { Releases } from "./pages/releases";
 import { RingPage } from "./pages/ring";
 import { RunPage } from "./pages/run";
 import { SignIn } from "./pages/signin";
@@ -30,6 +31,7 @@ const pages: [string, string][] = [
   ["", "Overview"],
   ["ring", "Ring"],
   ["nodes", "Nodes"],
+  ["releases", "Releases"],
   ["actors", "Actors"],
   ["workflows", "Workflows"],
   ["tasks", "Tasks"],
@@ -56,6 +58,8 @@ function Page() {
     }
     case "workflows":
       return first && second ? <RunPage key={`${first}/${second}`} kind={first} id={second} /> : <Workflows />;
+    case "releases":
+      return <Releases />;
     case "tasks":
       return <Tasks />;
     case "failing":

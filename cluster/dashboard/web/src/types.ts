@@ -56,6 +56,7 @@ export interface Member {
   standing_reason?: string;
   api_address: string;
   version: string;
+  release?: string;
   started?: string;
   rtt_ms?: number;
   masters: number;
@@ -92,12 +93,27 @@ export interface Partition {
   step?: string;
 }
 
+/** PastLoad is what the nodes keep of a load for a day. */
+export type PastLoad = Omit<Load, "waiting" | "ok" | "failed"> & Partial<Load>;
+
+export interface Deploy {
+  time: string;
+  release: string;
+}
+
+export interface LastDay {
+  loads: PastLoad[];
+  deploys: Deploy[];
+  missing: string[];
+}
+
 export interface Load {
   time: string;
   calls_per_s: number;
   failed_per_s: number;
   /** retryable_per_s counts the answers that ask the caller to try again. Earlier releases lack it. */
   retryable_per_s?: number;
+  failed_turns_per_s?: number;
   waiting: number;
   p50_ms: number;
   p99_ms: number;
@@ -113,6 +129,7 @@ export interface Method {
   source?: "cluster" | "task";
   calls: number;
   failed: number;
+  failed_turns?: number;
   errors?: Record<string, number>;
   calls_per_s: number;
   failed_per_s: number;
@@ -216,6 +233,8 @@ export interface HistoryEvent {
   partition?: number;
   node?: string;
   text: string;
+  /** notable marks recent failures, repairs and deploys. */
+  notable?: boolean;
 }
 
 export interface About {
@@ -343,6 +362,7 @@ export interface Turn {
   timer?: string;
   reply?: unknown;
   version?: number;
+  release?: string;
   events?: number;
   sends?: number;
   tasks?: number;

@@ -1,4 +1,5 @@
 // Helpers for tests in a browser.
+import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { chromium } from "playwright-core";
@@ -45,4 +46,15 @@ export const tooWide = (page) => page.evaluate(() => document.documentElement.sc
 export async function call(page) {
   await page.getByRole("button", { name: "Call", exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name: /^Call / }).click();
+}
+
+/** review checks a page in both themes and on a phone. SHOTS names a directory for its screenshots. */
+export async function review(page, name) {
+  for (const [colorScheme, width] of [["dark", 1280], ["light", 360], ["light", 1280]]) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}-${width}-${colorScheme}.png`, fullPage: true });
+    assert.equal(await tooWide(page), 0, `${name} scrolls sideways at ${width} px`);
+    assert.deepEqual(await violations(page), [], `${name}, ${colorScheme}, ${width} px`);
+  }
 }

@@ -12,6 +12,7 @@ const screens = {
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
   "failing work": "/failing", tasks: "/tasks", "no workflows": "/workflows", groups: "/ring", group: "/ring?group=9", kinds: "/actors",
   search: "/actors?kind=counter&where=owner+%3D+ann&states=true", subscriptions: "/subscriptions", subscription: "/subscriptions/billing", backups: "/backups",
+  releases: "/releases",
 };
 
 let mock;
@@ -171,9 +172,11 @@ test("tasks are filtered, stay current, and are not reported as absent while a n
   await page.close();
 });
 
-test("the charts reach back further than two minutes, unless the viewer narrows them", { skip }, async () => {
+test("the charts reach back a day and mark deploys, unless the viewer narrows them", { skip }, async () => {
   const { page, errors } = await open(browser, `${mock.origins[0]}/`);
-  await page.getByRole("figure", { name: /^Calls per second of the last \d\d minutes: succeeded .*, asked to retry .*, failed/ }).waitFor();
+  await page.getByRole("figure", { name: /^Calls per second of the last 24 hours: succeeded .*, asked to retry .*, failed .*; deploy of v1\.4\.0 at/ }).waitFor();
+  await page.getByRole("button", { name: "1 h" }).click();
+  await page.getByRole("figure", { name: /^Calls per second of the last \d\d minutes: [^;]*$/ }).waitFor();
   await page.getByRole("button", { name: "2 min" }).click();
   await page.reload();
   await page.getByRole("figure", { name: /^Latency: p99 \d/ }).waitFor();

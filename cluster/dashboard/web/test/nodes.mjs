@@ -41,7 +41,7 @@ async function kill(child, signal = "SIGKILL") {
 }
 
 /** start runs three nodes and waits until they are ready. Secure nodes have certificates and roles. */
-export async function start({ secure = false, flags = [], source }) {
+export async function start({ secure = false, flags = [], env, source }) {
   const ringmaster = program(source);
   const dir = mkdtempSync(join(tmpdir(), "ringmaster-dashboard-"));
   const ports = await freePorts(9);
@@ -60,12 +60,12 @@ export async function start({ secure = false, flags = [], source }) {
       (secure ? https : http).get(`${url(i)}/readyz`, options, (r) => done(r.resume().statusCode === 200)).on("error", () => done(false));
     });
   const running = new Map();
-  const run = async (i) => {
+  const run = async (i, env = {}) => {
     const name = `n${i + 1}`;
     const seeds = [0, 1, 2].map((j) => address(j, 2)).join(",");
     const args = ["node", "--name", name, "--data-dir", name, "--expect", "3", "--listen", address(i), "--peer-listen", address(i, 1), "--gossip-listen", address(i, 2), "--join", seeds, ...flags];
     if (secure) args.push("--certs-dir", i === 0 ? "certs" : `certs/nodes/${name}`);
-    const child = spawn(ringmaster, args, { cwd: dir, stdio: ["ignore", "ignore", process.env.VERBOSE ? "inherit" : "ignore"] });
+    const child = spawn(ringmaster, args, { cwd: dir, env: { ...process.env, ...env }, stdio: ["ignore", "ignore", process.env.VERBOSE ? "inherit" : "ignore"] });
     running.set(name, child);
     while (!(await ready(i))) {
       if (child.exitCode !== null || child.signalCode !== null) throw new Error(`${name} ended; VERBOSE=1 shows its log`);
@@ -81,9 +81,9 @@ export async function start({ secure = false, flags = [], source }) {
     await Promise.all([...running.values()].map((child) => kill(child)));
     rmSync(dir, { recursive: true, force: true });
   };
-  await Promise.all([0, 1, 2].map(run)).catch(async (error) => {
+  await Promise.all([0, 1, 2].map((i) => run(i, env))).catch(async (error) => {
     await end();
     throw error;
   });
-  return { dir, token, address, url, command, exec, end, restart: run, pid: (name) => running.get(name).pid, kill: (name, signal) => kill(running.get(name), signal) };
+  return { program: ringmaster, dir, token, address, url, command, exec, end, restart: run, pid: (name) => running.get(name).pid, kill: (name, signal) => kill(running.get(name), signal) };
 }

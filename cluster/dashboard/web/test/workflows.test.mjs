@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { executable, launch, open, tooWide, violations } from "./browser.mjs";
+import { executable, launch, open, review, tooWide } from "./browser.mjs";
 import { start, workflowProgram } from "./nodes.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
@@ -53,17 +53,6 @@ function fault(t, name) {
 
 const step = (page, name) => page.locator("button.step").filter({ has: page.locator(".name > .text").getByText(name, { exact: true }) });
 const confirmTrip = (id) => post(`${pathOf("trip", id)}/signal/Confirm`, { approved: true });
-
-/** review checks a page in both themes and on a phone. SHOTS names a directory for its screenshots. */
-async function review(page, name) {
-  for (const [colorScheme, width] of [["dark", 1280], ["light", 360], ["light", 1280]]) {
-    await page.emulateMedia({ colorScheme });
-    await page.setViewportSize({ width, height: 800 });
-    if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}-${width}-${colorScheme}.png`, fullPage: true });
-    assert.equal(await tooWide(page), 0, `${name} scrolls sideways at ${width} px`);
-    assert.deepEqual(await violations(page), [], `${name}, ${colorScheme}, ${width} px`);
-  }
-}
 
 test("a workflow without runs says how to start one, and a run's page waits for its start", { skip }, async (t) => {
   const { page, summary } = await visit(t, "/workflows?kind=batch");
@@ -136,7 +125,7 @@ test("a retrying task appears as failing, and among the methods with its interna
 
   await page.goto(`${nodes.url(0)}/actors?kind=mailer`);
   await page.getByRole("row", { name: /mailer\.Deliver task attempts: failed 1 / }).waitFor();
-  await page.getByRole("row", { name: /mailer\.Delivered no client calls/ }).waitFor();
+  await page.getByRole("row", { name: /mailer\.Delivered .* 1 0$/ }).waitFor();
   await page.goto(nodes.url(0));
   await page.getByRole("row", { name: /mailer\.Deliver task attempts/ }).waitFor();
   await review(page, "overview");
@@ -168,6 +157,14 @@ test("a parked run shows its panic, and is retried or canceled by force", { skip
   await page.getByRole("group", { name: "Stack of the panic" }).getByText("main.travel").waitFor();
   await step(page, "hotel").getByText("The run is parked here.").waitFor();
   await review(page, "parked");
+  await page.setViewportSize({ width: 360, height: 800 });
+  await page.locator(".journal .grid").evaluate((grid) => {
+    const lastTick = Object.assign(document.createElement("div"), { className: "tick", innerHTML: "<span>500 ms</span>" });
+    lastTick.style.left = "99%";
+    grid.style.width = "100%";
+    grid.append(lastTick);
+  });
+  assert.equal(await tooWide(page), 0, "the label of the last tick widens the page");
   await page.getByRole("button", { name: "Retry now" }).click();
   await dialog.getByRole("button", { name: "Retry" }).click();
   await page.getByText("The run is still parked.").waitFor();

@@ -100,6 +100,7 @@ export function TurnHistory({ id, path, revision }: { id: string; path: string; 
             { title: "Method", cell: (t) => (t.repair ? <>repair<br /><small>{t.repair}</small></> : t.method || t.cause) },
             { title: "Result", cell: (t) => <Status level={t.result === "ok" ? "ok" : "warn"}>{t.result.replaceAll("_", " ")}</Status> },
             { title: "Changes", wide: true, cell: (t) => <Changes path={path} turn={t} position={position(t)} /> },
+            { title: "Release", cell: (t) => (t.release ? <a href={`/releases?new=${encodeURIComponent(t.release)}`}>{t.release}</a> : "–") },
             { title: "Duration", number: true, minor: true, cell: (t) => millis(t.duration_ms) },
             { title: "Effects", minor: true, cell: effects },
             { title: "From", minor: true, cell: (t) => <Text of={t.from || t.caller || t.timer || t.cause} /> },

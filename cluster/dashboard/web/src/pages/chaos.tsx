@@ -123,10 +123,9 @@ export function Chaos() {
             <Chart
               label="Calls per second"
               format={number}
-              recent
               lines={[
                 { label: "succeeded", value: succeeded, color: "--accent", fill: true },
-                { label: "waiting", value: (l) => l.waiting, color: "--warn", dash: [2, 2] },
+                { label: "waiting", value: (l) => l.waiting ?? 0, color: "--warn", dash: [2, 2] },
                 { label: "asked to retry", value: retryable, color: "--muted", dash: [6, 2, 2, 2] },
                 { label: "failed", value: (l) => l.failed_per_s, color: "--bad", dash: [5, 2] },
               ]}

@@ -43,10 +43,11 @@ export const EventList = ({ events, short }: { events: HistoryEvent[]; short?: b
 const types: [string, string][] = [
   ["", "All events"],
   ["node", "Failures and restarts"],
+  ["deploy", "Deploys"],
   ["member,standing", "Membership"],
   ["master", "Masterships"],
   ["move,plan", "Moves"],
-  ["admin", "Administrative actions"],
+  ["admin", "Repairs and other actions"],
   ["level,upgrade,restored", "Upgrades and restores"],
 ];
 const ages: [string, string][] = [

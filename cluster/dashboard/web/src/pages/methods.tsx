@@ -7,7 +7,7 @@ import type { ContendedActor, FailingActor, Method } from "../types";
 
 const MethodName = ({ of: m }: { of: Method }) => {
   const errors = Object.entries(m.errors ?? {}).map(([code, n]) => `${code.replaceAll("_", " ")} ${number(n)}`);
-  const source = { task: "task attempts", cluster: `no client calls; handler ${millis(m.handler_ms ?? 0)}`, "": "" }[m.source ?? ""];
+  const source = m.source === "task" && "task attempts";
   const note = [source, errors.join(", ")].filter(Boolean).join(": ");
   return (
     <>
@@ -19,7 +19,8 @@ const MethodName = ({ of: m }: { of: Method }) => {
   );
 };
 
-const latency = (m: Method, ms: number) => (m.source === "cluster" ? "–" : millis(ms));
+/** failures includes the turns of sends, timers and task results. A failed call is usually a failed turn too. */
+const failures = (m: Method) => Math.max(m.failed, m.failed_turns ?? 0);
 
 export const Methods = ({ list }: { list: Method[] }) => (
   <Table
@@ -30,16 +31,16 @@ export const Methods = ({ list }: { list: Method[] }) => (
     columns={[
       { title: "Method", wide: true, sort: (m) => `${m.kind}.${m.method}`, cell: (m) => <MethodName of={m} /> },
       { title: "Calls/s", number: true, sort: (m) => m.calls_per_s, cell: (m) => number(m.calls_per_s) },
-      { title: "p50", number: true, minor: true, sort: (m) => m.p50_ms, cell: (m) => latency(m, m.p50_ms) },
-      { title: "p99", number: true, sort: (m) => m.p99_ms, cell: (m) => latency(m, m.p99_ms) },
+      { title: "p50", number: true, minor: true, sort: (m) => m.p50_ms, cell: (m) => millis(m.p50_ms) },
+      { title: "p99", number: true, sort: (m) => m.p99_ms, cell: (m) => millis(m.p99_ms) },
       { title: "Calls", number: true, minor: true, sort: (m) => m.calls, cell: (m) => number(m.calls) },
       {
         title: "Failed",
         number: true,
-        sort: (m) => m.failed,
+        sort: failures,
         cell: (m) => (
           <>
-            {m.failed > 0 && <Mark level="warn" />} {m.source ? "–" : number(m.failed)}
+            {failures(m) > 0 && <Mark level="warn" />} {m.source === "task" ? "–" : number(failures(m))}
           </>
         ),
       },

@@ -63,7 +63,7 @@ function Actions({ m, all }: { m: Member; all?: boolean }) {
 const measured = (m: Member) => (m.answers === false ? undefined : m);
 
 // A lab does not record these columns.
-const unrecorded = ["Zone", "WebSockets", "Memberships", "Round trip", "Disk p99", "Memory", "Version", "Up", "Actions"];
+const unrecorded = ["Zone", "WebSockets", "Memberships", "Round trip", "Disk p99", "Memory", "Version", "Release", "Up", "Actions"];
 
 export function Nodes() {
   const most = Math.max(1, ...members.value.map((m) => m.masters));
@@ -99,6 +99,7 @@ export function Nodes() {
             { title: "Round trip", number: true, minor: true, sort: (m) => m.rtt_ms ?? 0, cell: (m) => (m.node_id === about.value?.node_id ? "–" : millis(measured(m)?.rtt_ms)) },
             { title: "Disk p99", number: true, minor: true, sort: (m) => m.fsync_p99_ms ?? 0, cell: (m) => millis(measured(m)?.fsync_p99_ms) },
             { title: "Memory", number: true, minor: true, sort: (m) => m.memory_bytes ?? 0, cell: (m) => bytes(measured(m)?.memory_bytes) },
+            { title: "Release", minor: true, sort: (m) => m.release ?? "", cell: (m) => m.release || "–" },
             { title: "Version", minor: true, sort: (m) => m.version, cell: (m) => m.version || "–" },
             { title: "Up", number: true, minor: true, sort: (m) => Date.parse(m.started ?? "") || 0, cell: (m) => (m.state === "alive" ? <Ago time={m.started} /> : "–") },
             { title: "Actions", cell: (m) => <Actions m={m} /> },
@@ -146,6 +147,7 @@ export function NodePage({ name }: { name: string }) {
           <dl class="facts">
             <Fact name="Address">{m.api_address || "–"}</Fact>
             <Fact name="Zone">{m.zone || "–"}</Fact>
+            <Fact name="Release">{m.release ? <a href="/releases" class="release">{m.release}</a> : "–"}</Fact>
             <Fact name="Version">{m.version || "–"}</Fact>
             <Fact name="Up">{m.state === "alive" ? <Ago time={m.started} /> : "–"}</Fact>
             <Fact name="WebSockets">{number(measured(m)?.sockets)}</Fact>

@@ -1,15 +1,18 @@
+import { useRef } from "preact/hooks";
+import { get } from "../api";
 import { Chart, retryable, succeeded } from "../chart";
 import { contended, failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { masterships } from "../groups";
-import { Ago, Choice, Empty, Fact, Fix, Panel, Status, type Level } from "../parts";
+import { Ago, Choice, Empty, Fact, Fix, Panel, Status, useLoad, useRefresh, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
 import { parameters, path, setParameters } from "../router";
-import type { Load } from "../types";
+import type { LastDay, PastLoad } from "../types";
 import { AlertLink, Alerts, useParkedRuns } from "./alerts";
 import { EventList } from "./history";
 import { ContendedActors, FailingActors, Methods } from "./methods";
 import { NodeState } from "./nodes";
+import { Unanswered, running } from "./releases";
 
 export const verdictLevel = (verdict?: string): Level =>
   ({ HEALTHY: "ok", DEGRADED: "warn", UNAVAILABLE: "bad", FORMING: "note" } as Record<string, Level>)[verdict ?? ""] ?? "idle";
@@ -51,6 +54,11 @@ function Verdict() {
           {number(h.nodes_up)} of {number(h.nodes)}
         </Fact>
         <Fact name="Moves running">{number(h.moves_running)}</Fact>
+        {running().length > 0 && (
+          <Fact name={running().length > 1 ? "Releases" : "Release"}>
+            <a href="/releases" class="release">{running().join(", ")}</a>
+          </Fact>
+        )}
         {total("sockets") > 0 && (
           <>
             <Fact name="WebSockets">{number(total("sockets"))}</Fact>
@@ -117,12 +125,41 @@ function SmallRing() {
   );
 }
 
-const called = (l: Load) => l.calls_per_s > 0;
+const called = (l: PastLoad) => l.calls_per_s > 0;
+
+const [eventsShown, notableShown] = [8, 6];
+
+/** LatestEvents puts failures, repairs and deploys first. */
+function LatestEvents() {
+  const events = latest.value?.events;
+  if (!events?.length) return <Empty>{events ? "Nothing has changed since the cluster started." : "Loading…"}</Empty>;
+  const notable = events.filter((e) => e.notable).slice(0, notableShown);
+  const others = events.filter((e) => !e.notable).slice(0, eventsShown - notable.length);
+  return (
+    <>
+      {notable.length > 0 && <EventList events={notable} short />}
+      {notable.length > 0 && others.length > 0 && <h3 class="label other-events">Other events</h3>}
+      {others.length > 0 && <EventList events={others} short />}
+    </>
+  );
+}
+
+/** useLastDay keeps the nodes' records of the load current. A lab has none. */
+function useLastDay(): LastDay | undefined {
+  const state = members.value.map((m) => `${m.state} ${m.release}`).join();
+  const day = useLoad<LastDay | undefined>(state, async (signal) => (lab.value ? undefined : get("/v1/load", { signal })));
+  useRefresh(day, 30_000);
+  const newest = useRef(day.data);
+  newest.current = day.data ?? newest.current;
+  return newest.current;
+}
 
 export function Overview() {
   const l = load.value;
-  const recent = parameters.value.charts === "recent";
-  const span = <Choice label="Time span of the charts" value={recent ? "recent" : ""} options={[["recent", "2 min"], ["", "up to 1 h"]]} set={(charts) => setParameters({ charts })} />;
+  const day = useLastDay();
+  const charts = parameters.value.charts ?? "";
+  const seconds = charts === "recent" ? 120 : charts === "hour" ? 3600 : 86_400;
+  const span = <Choice label="Time span of the charts" value={charts} options={[["recent", "2 min"], ["hour", "1 h"], ["", "24 h"]]} set={(charts) => setParameters({ charts })} />;
   return (
     <>
       <h1 class="hidden" tabIndex={-1}>
@@ -130,17 +167,20 @@ export function Overview() {
       </h1>
       <Verdict />
       <OtherAlerts />
+      <Unanswered nodes={day?.missing} what="The charts' past" />
       {/* A lab records no latency, methods and events. */}
       <div class={`overview ${lab.value ? "recorded" : ""}`}>
         <Panel title="Calls per second" aside={l && `${number(l.waiting)} waiting`}>
           <Chart
             label="Calls per second"
             format={number}
-            recent={recent}
+            seconds={seconds}
+            day={day}
             lines={[
               { label: "succeeded", value: succeeded, color: "--accent", fill: true },
               { label: "asked to retry", value: retryable, color: "--warn", dash: [2, 2] },
               { label: "failed", value: (p) => p.failed_per_s, color: "--bad", dash: [4, 2] },
+              { label: "failed turns", value: (p) => p.failed_turns_per_s ?? 0, color: "--bad" },
             ]}
           />
         </Panel>
@@ -149,7 +189,8 @@ export function Overview() {
             <Chart
               label="Latency"
               format={millis}
-              recent={recent}
+              seconds={seconds}
+              day={day}
               lines={[
                 { label: "p99", value: (p) => p.p99_ms, color: "--accent", known: called },
                 { label: "p50", value: (p) => p.p50_ms, color: "--muted", dash: [4, 2], known: called },
@@ -161,7 +202,7 @@ export function Overview() {
         {!lab.value && (
           <>
             <Panel title="Latest events" aside={<a href="/history">History</a>}>
-              {latest.value?.events.length ? <EventList events={latest.value.events.slice(0, 8)} short /> : <Empty>{latest.value ? "Nothing has changed since the cluster started." : "Loading…"}</Empty>}
+              <LatestEvents />
             </Panel>
             <Panel title="Slowest and failing methods" class="methods" aside={<a href="/actors">All methods</a>}>
               <Methods list={methods.value.slice(0, 8)} />

@@ -52,6 +52,7 @@ var (
 func main() {
 	patient := actors.TaskPolicy{MaxAttempts: 5, Backoff: time.Hour}
 	cmd.Main(counter.Behavior(), approval.Behavior(approval.Discard), mailer(patient),
+		wallet(os.Getenv("RINGMASTER_RELEASE") == badRelease),
 		workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
 			actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
 			actors.DoWith(charge, patient, provide), actors.Do(release, provide)),
