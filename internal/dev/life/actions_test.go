@@ -49,6 +49,8 @@ var actions = []action{
 	// Releases of the application.
 	{name: "deploy", run: (*life).deployNext},
 	{name: "roll back", run: (*life).rollBack, commands: []string{"failing retry", "workflow retry"}},
+	{name: "rehearse on real requests", run: (*life).rehearseLive, crash: true},
+	{name: "undo a release", run: (*life).undoRelease, commands: []string{"actor undo"}},
 	{name: "migrate", run: (*life).migrate, commands: []string{"actor upgrade"}},
 
 	// Backups and disasters.

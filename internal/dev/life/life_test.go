@@ -25,6 +25,7 @@ var (
 	seedFlag = flag.String("life.seed", "", "seed of the story; default: a random one")
 	only     = flag.String("life.actions", "", "take these actions in this order, separated by commas, in a new cluster of this source")
 	programs = flag.String("life.programs", "", "builds of app/program with this source and with the newest release, separated by a comma")
+	sampled  = flag.Int("life.sampled", 3000, "number of turns that a rehearsal on real requests compares")
 	patience = flag.Duration("life.patience", 3*time.Minute, "limit of each wait; long, because tests share the machine")
 )
 

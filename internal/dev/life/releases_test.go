@@ -1,15 +1,20 @@
 package life
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // This file has the actions that change the program.
@@ -85,6 +90,48 @@ func (l *life) rollBack() {
 	l.rollOut(func(d *deployment) { d.release = good })
 	l.insist("failing", "retry", "--all")
 	l.insist("workflow", "retry", "order", "--parked")
+}
+
+// rehearseLive runs the workload's turns again with the same program. Each must have the same result.
+func (l *life) rehearseLive() {
+	ctx, stop := context.WithCancel(l.ctx)
+	defer stop()
+	work := l.work
+	go func() {
+		for sched.Sleep(ctx, 10*time.Millisecond) == nil {
+			work.hurry()
+		}
+	}()
+	byMethod := map[string]int{}
+	for left := *sampled; left > 0; {
+		var report struct {
+			Turns, Different, Incomparable int
+			Methods                        map[string]struct{ Turns int }
+		}
+		l.read(&report, "rehearse", "--live", "--share", "1", "--duration", "2m", "--limit", strconv.Itoa(left))
+		if report.Different+report.Incomparable > 0 {
+			l.t.Fatalf("true: the rehearsal of the same program reports %+v", report)
+		}
+		left -= report.Turns
+		for name, m := range report.Methods {
+			byMethod[name] += m.Turns
+		}
+	}
+	l.t.Logf("%d turns had the same results: %v", *sampled, byMethod)
+}
+
+// undoRelease asks for the wrong turns of a correct release. The archive must have its turns, and none may be undone.
+func (l *life) undoRelease() {
+	name := "step-" + strconv.Itoa(l.step)
+	since := time.Now()
+	l.rollOut(func(d *deployment) { d.name = name })
+	l.letWork(2)
+	l.awaitOutput(name, "releases", "-o", "name")
+	o := l.try(l.archive.withKeys("actor", "undo", app.Accounts, "--release", name, "--if-different", "--yes",
+		"--since", since.Format(time.RFC3339Nano))...)
+	if o.code != cmd.ExitNotFound || !strings.Contains(o.stderr, "would store the same data") || strings.Contains(o.stderr, "lacks") {
+		l.t.Fatalf("true: %s", o)
+	}
 }
 
 // awaitOutput repeats a command until it prints a text.

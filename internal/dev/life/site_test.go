@@ -32,6 +32,8 @@ type deployment struct {
 	// program is a build of package app.
 	program string
 	release app.Release
+	// name is that of --release; it may be empty.
+	name string
 	// partitions applies to a new cluster.
 	partitions   int
 	manualMoves  bool
@@ -71,7 +73,11 @@ func (s *site) deploy(d deployment) error {
 	if err != nil {
 		return err
 	}
-	script := fmt.Sprintf("export %s='%s'\nexec '%s' \"$@\"\n", app.ReleaseVariable, release, d.program)
+	name := ""
+	if d.name != "" { // the released program lacks the setting
+		name = "RINGMASTER_RELEASE=" + d.name
+	}
+	script := fmt.Sprintf("export %s='%s' %s\nexec '%s' \"$@\"\n", app.ReleaseVariable, release, name, d.program)
 	return os.WriteFile(s.path("start"), []byte(script), 0o600)
 }
 

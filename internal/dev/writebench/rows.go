@@ -58,6 +58,9 @@ var (
 // unarchived is what the client "archived" is compared with.
 var unarchived = &client{"unarchived", "without an archive", scheduledRingmaster, writes, writeGo, nil}
 
+// unsampled is what the client "sampled" is compared with.
+var unsampled = &client{"unsampled", "without a rehearsal", ringmaster, writes, writeGo, nil}
+
 // transfer is also what the client "one-receiver" is compared with.
 var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(load.Accounts{}), etcdTransfer}
 
@@ -75,6 +78,8 @@ var clients = byName(
 	&client{"go", "Go", ringmaster, writes, writeGo, etcdPut},
 	&client{"archived", "Go, with an archive", archivingRingmaster, writes, writeGo, unarchived},
 	unarchived,
+	&client{"sampled", "Go, during a rehearsal", sampledRingmaster, writes, writeGo, unsampled},
+	unsampled,
 	&client{"call", "Go, a goroutine per caller", ringmaster, writes, writeGoBlocking, etcdPut},
 	&client{"grpc", "stock gRPC", ringmaster, writes, writeGRPC, etcdPut},
 	&client{"typed", "stock gRPC, typed service", ringmaster, writes, writeTyped, etcdPut},

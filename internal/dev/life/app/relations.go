@@ -31,6 +31,7 @@ var (
 
 func accountRelations() []actors.Option {
 	return []actors.Option{
+		actors.KeepInputs(),
 		actors.On(Confirm, confirm),
 		actors.On(credited, onCredited),
 		actors.On(Announce, announce),
