@@ -116,6 +116,12 @@ func (l libraryTurn) Warn(message string, args ...any) {
 	a.turnLogger().Warn(message, args...) //nolint:sloglint // callers pass constants
 }
 
+func (l libraryTurn) CountAsFailed() {
+	if h := l.t.activation.host; h != nil {
+		h.Request.CountsAsFailed = true
+	}
+}
+
 func (l libraryTurn) SenderHandlesRejection() bool {
 	h := l.t.activation.host
 	return h != nil && h.Request.SenderHandlesRejection

@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// KeepInputs logs each turn that changes an actor with all that its handler has read. After a bad release, 'actor undo
+// KeepInputs logs each accepted command with all that its handler has read. After a bad release, 'actor undo
 // --if-different' can then run those turns with the fixed program, and undo only the wrong ones.
 //
 // The log and its archive grow by the request, the caller's claims, the answers to asks, the bucket entries that were read,
@@ -60,6 +60,7 @@ func (a *Activation) commandOrQuery(in Input) (Effects, error) {
 func (a *Activation) sampleOf(in *Input, cached bool) *messages.TurnSample {
 	s := &messages.TurnSample{
 		Kind: a.id.Kind, Key: a.id.Key, Method: in.Method.Name, BehaviorVersion: a.behavior.version, Level: a.level(),
+		Query: in.Method.Query, Internal: in.Method.Internal,
 		Exists: a.exists, State: a.last, Buckets: &messages.SampledBuckets{Complete: a.cleared || a.buckets == nil},
 		Payload: in.Payload, Time: in.Now.UnixNano(), Seed: in.Seed, CorrelationId: in.CorrelationID, Atomic: in.Atomic,
 		Caller: in.Caller, Claims: in.Claims, Fired: in.Fired, Failure: in.Failure, AskWaits: uint32(in.Answers.Waits),

@@ -46,14 +46,26 @@ func (b *Behavior) Repeat(
 	return result, recorded, nil
 }
 
+// checkSample returns the error with which a node of this program would refuse a sampled request.
+func (b *Behavior) checkSample(s *messages.TurnSample) error {
+	byClient := s.From == nil && s.Fired == nil && s.Task == nil
+	switch m := b.byName[s.GetMethod()]; {
+	case m == nil:
+		return failed(nil, "the program has no method %s.%s", b.kind, s.GetMethod())
+	case m.Query != s.GetQuery():
+		return failed(nil, "%s is a %s in the program, and its callers expect a %s", m, methodType(m.Query), methodType(s.GetQuery()))
+	case byClient && m.Internal && !s.GetInternal():
+		return failed(nil, "%s is internal in the program, and clients call it", m)
+	case s.GetBehaviorVersion() > b.version:
+		return failed(nil, "the cluster runs version %d of %s, and the program has version %d", s.GetBehaviorVersion(), b.kind, b.version)
+	}
+	return nil
+}
+
 // loadSample returns the actor before a sampled turn, and its state after the turn.
 func (b *Behavior) loadSample(s *messages.TurnSample, store Buckets) (before *Activation, after []byte, err error) {
-	switch {
-	case b.byName[s.GetMethod()] == nil:
-		return nil, nil, failed(nil, "the program has no method %s.%s", b.kind, s.GetMethod())
-	case s.GetBehaviorVersion() > b.version:
-		return nil, nil, failed(nil, "the cluster runs version %d of %s, and the program has version %d",
-			s.GetBehaviorVersion(), b.kind, b.version)
+	if err := b.checkSample(s); err != nil {
+		return nil, nil, err
 	}
 	id := ActorID{s.GetKind(), s.GetKey()}
 	stored := Stored{State: s.GetState(), Timers: s.GetTimers()}

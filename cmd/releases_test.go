@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/cmd"
@@ -22,7 +23,7 @@ import (
 
 var earn = actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("points", "Earn")
 
-// points has a bad release, which doubles 13 points and panics for none.
+// points has a bad release, which doubles 13 points, forgets 7, and panics for none.
 func points(bad bool, options ...actors.Option) *actors.Behavior {
 	return actors.Define("points", append(options,
 		actors.On(earn, func(tx *actors.Tx[*wrapperspb.Int64Value], m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
@@ -32,7 +33,9 @@ func points(bad bool, options ...actors.Option) *actors.Behavior {
 			if bad && m.GetValue() == 13 {
 				m.Value *= 2
 			}
-			tx.State.Value += m.GetValue()
+			if !bad || m.GetValue() != 7 {
+				tx.State.Value += m.GetValue()
+			}
 			return nil, nil
 		}))...)
 }
@@ -53,6 +56,41 @@ func (s *invoiceShop) expectOf(b *actors.Behavior, command string, code int, pat
 	return all
 }
 
+// keepCalling repeats a call until stop, or until the test ends.
+func (s *invoiceShop) keepCalling(call func(ctx context.Context, c actors.Client, i int64)) (stop func()) {
+	var calling sync.WaitGroup
+	ctx, stop := context.WithCancel(s.t.Context())
+	s.t.Cleanup(calling.Wait)
+	calling.Go(func() {
+		for i := int64(0); ctx.Err() == nil; i++ {
+			call(ctx, s.local.Nodes()[0].Client(), i)
+		}
+	})
+	return stop
+}
+
+func TestParkingARunIsAFailure(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	job := workflow.New[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("job")
+	parking := func(remainder int64) *actors.Behavior {
+		return workflow.Define(job, func(_ *workflow.Run, m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
+			if m.GetValue()%2 == remainder {
+				panic("unlucky")
+			}
+			return m, nil
+		})
+	}
+	s := openPoints(t, "", "v1", parking(0))
+	s.keepCalling(func(ctx context.Context, c actors.Client, i int64) {
+		job.Start(ctx, c, fmt.Sprint(i), wrapperspb.Int64(i))
+	})
+	const rehearse = "rehearse --live --duration 5m --share 1 --limit 100"
+	s.expectOf(parking(-1), rehearse, 0, "turn/job/Start/fixed.*PASSED")
+	s.expectOf(parking(1), rehearse, 8, "turn/job/Start/fails.*the run is parked: .*unlucky.*FAILED  1 problem")
+	s.expect("releases", 0, `^job.Start +[\d ]+ +[45]\d(\.\d)?% `)
+}
+
 func TestSampledTurnsAreSavedAndReplayed(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
@@ -69,14 +107,8 @@ func TestSampledTurnsAreSavedAndReplayed(t *testing.T) {
 	s.expectOf(fixed, "rehearse --live --duration 100ms", 9, "INCOMPLETE  no turn was sampled.*never seen +points")
 	s.expectOf(fixed, "rehearse --live --save "+all, 2, "needs --recipient")
 
-	var calling sync.WaitGroup
-	ctx, stop := context.WithCancel(t.Context())
-	defer calling.Wait()
-	defer stop()
-	calling.Go(func() {
-		for i := int64(0); ctx.Err() == nil; i++ {
-			earn.Call(ctx, s.local.Nodes()[0].Client(), fmt.Sprint("private", i), wrapperspb.Int64(i%3*13))
-		}
+	stop := s.keepCalling(func(ctx context.Context, c actors.Client, i int64) {
+		earn.Call(ctx, c, fmt.Sprint("private", i), wrapperspb.Int64(i%3*13))
 	})
 	save := " --recipients-file " + key + ".pub --save "
 	report := s.expectOf(fixed, "rehearse --live --duration 5m --limit 12"+save+all, 8, "state.value: 26 -> 13.*compared with  v2")
@@ -126,11 +158,12 @@ func TestUndoByRelease(t *testing.T) {
 	s.expect(`call points/wrong Earn 5`, 0)
 	s.expect(`call points/wrong Earn 13`, 0)
 	s.expect(`call points/right Earn 5`, 0)
+	s.expect(`call points/right Earn 7`, 0)
 	s.expect(`actor delete points/early --yes`, 0)
 	deploy("v3", fixed)
 	s.expect(`call points/new Earn 13`, 0)
 
-	s.expect("releases v1 v2", 0, `^v3 .* n1 `, `^points.Earn +2 -> 3 `)
+	s.expect("releases v1 v2", 0, `^v3 .* n1 `, `^points.Earn +2 -> 4 `)
 	s.expect("members", 0, ` v3$`)
 	s.await("the event", func() bool { return strings.Contains(s.expect("events", 0), "n1 runs release v3 instead of") })
 	s.expect("actor history points/wrong", 0, `Earn .* v2\n.*Earn .* v2$`)
@@ -140,6 +173,6 @@ func TestUndoByRelease(t *testing.T) {
 	s.expect(undo+"v2 --if-different", 2, "use the fixed program")
 	s.expect(undo+"v2 --dry-run", 0, "points/right", "points/wrong", ": would delete 2; nothing")
 	s.expectOf(points(true), undo+"v2 --if-different --yes", 5, "would store the same data")
-	s.expectOf(fixed, undo+"v2 --if-different --yes", 0, "points/wrong.*31 -> 5.*: replaced 1\n")
+	s.expectOf(fixed, undo+"v2 --if-different --yes", 0, "1 turn stored nothing.*points/wrong.*31 -> 5.*: replaced 1\n")
 	s.expect("actor history points/old --since 1h", 0, `Earn .* v1$`)
 }

@@ -31,6 +31,9 @@ type TurnSample struct {
 	Key             string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Method          string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
 	BehaviorVersion uint64                 `protobuf:"varint,4,opt,name=behavior_version,json=behaviorVersion,proto3" json:"behavior_version,omitempty"`
+	// Those of the method.
+	Query    bool `protobuf:"varint,27,opt,name=query,proto3" json:"query,omitempty"`
+	Internal bool `protobuf:"varint,28,opt,name=internal,proto3" json:"internal,omitempty"`
 	// The actor before the turn.
 	Exists  bool            `protobuf:"varint,5,opt,name=exists,proto3" json:"exists,omitempty"`
 	State   []byte          `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"`
@@ -117,6 +120,20 @@ func (x *TurnSample) GetBehaviorVersion() uint64 {
 		return x.BehaviorVersion
 	}
 	return 0
+}
+
+func (x *TurnSample) GetQuery() bool {
+	if x != nil {
+		return x.Query
+	}
+	return false
+}
+
+func (x *TurnSample) GetInternal() bool {
+	if x != nil {
+		return x.Internal
+	}
+	return false
 }
 
 func (x *TurnSample) GetExists() bool {
@@ -720,7 +737,9 @@ type TurnSamples struct {
 	// The turns that the node left out since the previous message, because the reader was slow.
 	Dropped uint64 `protobuf:"varint,3,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// Those that were too large, by KIND.METHOD.
-	TooLarge      map[string]uint64 `protobuf:"bytes,4,rep,name=too_large,json=tooLarge,proto3" json:"too_large,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	TooLarge map[string]uint64 `protobuf:"bytes,4,rep,name=too_large,json=tooLarge,proto3" json:"too_large,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The nanoseconds since the previous message.
+	Covers        int64 `protobuf:"varint,5,opt,name=covers,proto3" json:"covers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -783,19 +802,28 @@ func (x *TurnSamples) GetTooLarge() map[string]uint64 {
 	return nil
 }
 
+func (x *TurnSamples) GetCovers() int64 {
+	if x != nil {
+		return x.Covers
+	}
+	return 0
+}
+
 var File_ringmaster_sample_proto protoreflect.FileDescriptor
 
 const file_ringmaster_sample_proto_rawDesc = "" +
 	"\n" +
 	"\x17ringmaster_sample.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\x19ringmaster_presence.proto\x1a\x1cringmaster_transaction.proto\x1a\n" +
-	"wire.proto\"\xa3\a\n" +
+	"wire.proto\"\xd5\a\n" +
 	"\n" +
 	"TurnSample\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12)\n" +
-	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
+	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x14\n" +
+	"\x05query\x18\x1b \x01(\bR\x05query\x12\x1a\n" +
+	"\binternal\x18\x1c \x01(\bR\binternal\x12\x16\n" +
 	"\x06exists\x18\x05 \x01(\bR\x06exists\x12\x14\n" +
 	"\x05state\x18\x06 \x01(\fR\x05state\x12/\n" +
 	"\x06timers\x18\a \x03(\v2\x17.ringmaster.TimerChangeR\x06timers\x124\n" +
@@ -860,12 +888,13 @@ const file_ringmaster_sample_proto_rawDesc = "" +
 	"\x05tasks\x18\x0e \x03(\v2\x10.ringmaster.WorkR\x05tasks\x12<\n" +
 	"\x0ecanceled_tasks\x18\x0f \x03(\v2\x15.ringmaster.TaskLabelR\rcanceledTasks\x12:\n" +
 	"\rstopped_tasks\x18\x10 \x03(\v2\x15.ringmaster.TaskLabelR\fstoppedTasksB\b\n" +
-	"\x06_state\"\xdc\x01\n" +
+	"\x06_state\"\xf4\x01\n" +
 	"\vTurnSamples\x12\x18\n" +
 	"\arelease\x18\x01 \x01(\tR\arelease\x12\x18\n" +
 	"\asamples\x18\x02 \x03(\fR\asamples\x12\x18\n" +
 	"\adropped\x18\x03 \x01(\x04R\adropped\x12B\n" +
-	"\ttoo_large\x18\x04 \x03(\v2%.ringmaster.TurnSamples.TooLargeEntryR\btooLarge\x1a;\n" +
+	"\ttoo_large\x18\x04 \x03(\v2%.ringmaster.TurnSamples.TooLargeEntryR\btooLarge\x12\x16\n" +
+	"\x06covers\x18\x05 \x01(\x03R\x06covers\x1a;\n" +
 	"\rTooLargeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"

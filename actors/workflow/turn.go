@@ -54,6 +54,7 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if parked == nil {
 		return
 	}
+	engine.CountAsFailed()
 	tried := c.journal.Len()
 	attributes := t.state.GetInfo().GetAttributes()
 	c.dropFunction()

@@ -35,23 +35,23 @@ func Outcome(r *messages.TurnResult) string {
 	return "ok"
 }
 
-// differences compares a result with the recorded one. Another outcome implies the other differences, so it hides them.
+// compareOutcomes compares how two turns ended. Another outcome implies other differences, so it hides them.
+func compareOutcomes(recorded, result *messages.TurnResult) Comparison {
+	c := Comparison{Result: result, RecordedFailure: recorded.GetFailure()}
+	bothFail := recorded.GetFailure() != "" && result.GetFailure() != ""
+	if !bothFail && Outcome(recorded) != Outcome(result) {
+		c.Differences = schema.Differences{{Path: outcomePath, Before: Outcome(recorded), After: Outcome(result)}}
+	}
+	return c
+}
+
+// differences compares the effects of two turns with the same outcome.
 func (p *Program) differences(s *messages.TurnSample, recordedState []byte, result *messages.TurnResult) schema.Differences {
-	recorded := s.GetResult()
-	if recorded.GetFailure() != "" && result.GetFailure() != "" {
-		return nil
-	}
-	if Outcome(recorded) != Outcome(result) {
-		return schema.Differences{{Path: outcomePath, Before: Outcome(recorded), After: Outcome(result)}}
-	}
-	before := p.effectsOf(s, recorded, recordedState)
+	before := p.effectsOf(s, s.GetResult(), recordedState)
 	after := p.effectsOf(s, result, result.GetState())
 	changes := schema.CompareEffects(before.all, after.all)
 	if len(changes) == 0 && !slices.Equal(before.order, after.order) {
 		return schema.Differences{{Path: "order", Before: strings.Join(before.order, ", "), After: strings.Join(after.order, ", ")}}
-	}
-	if p.behaviors[s.GetKind()].Hints().Workflow != nil { // a parked run stores the lines of its build
-		changes = slices.DeleteFunc(changes, func(d schema.Difference) bool { return strings.HasSuffix(d.Path, ".parked.stack") })
 	}
 	return changes
 }

@@ -13,12 +13,16 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // Program runs samples. Only one goroutine may use it.
@@ -57,15 +61,19 @@ type Comparison struct {
 	Incomparable error
 	// Result has the whole state.
 	Result *messages.TurnResult
+	// RecordedFailure is that of the sampled turn. As in Result, parking a workflow run counts as a failure.
+	RecordedFailure string
 	// Differences lead from the recorded result to Result. Two failures are equal.
 	Differences schema.Differences
 }
 
-// ChangesData reports whether the turn would leave other data in its actor or in its transaction.
+// ChangesData reports whether the turn would leave other data in its actor or in its transaction. Topics and watches are
+// not data.
 func (c Comparison) ChangesData() bool {
 	return slices.ContainsFunc(c.Differences, func(d schema.Difference) bool {
-		part, _, _ := strings.Cut(Field(d), ".")
-		return slices.Contains([]string{outcomePath, statePath, bucketsPath, atomicPath}, part)
+		part, name, _ := strings.Cut(Field(d), ".")
+		ofRelations := (part == bucketsPath && protocol.IsRelationBucket(name)) || strings.HasPrefix(name, protocol.TopicKind+".")
+		return !ofRelations && slices.Contains([]string{outcomePath, statePath, bucketsPath, atomicPath}, part)
 	})
 }
 
@@ -78,7 +86,7 @@ func Field(d schema.Difference) string { return subscript.ReplaceAllString(d.Pat
 func (p *Program) Compare(s *messages.TurnSample) Comparison {
 	b := p.behaviors[s.GetKind()]
 	if b == nil {
-		return p.failure(s, "the program has no kind "+s.GetKind())
+		return failure(s, "the program has no kind "+s.GetKind())
 	}
 	if p.TimeLimit == 0 {
 		return p.run(b, s)
@@ -95,14 +103,14 @@ func (p *Program) Compare(s *messages.TurnSample) Comparison {
 		return c
 	case <-time.After(limit):
 		p.stuck[method] = Comparison{Incomparable: fmt.Errorf("an earlier turn of %s did not return", s.GetMethod())}
-		return p.failure(s, fmt.Sprintf("%s did not return within %v", s.GetMethod(), limit))
+		return failure(s, fmt.Sprintf("%s did not return within %v", s.GetMethod(), limit))
 	}
 }
 
 func (p *Program) run(b *actors.Behavior, s *messages.TurnSample) (c Comparison) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			c = p.failure(s, fmt.Sprintf("%s %s: %v", s.GetMethod(), errtext.Panicked, cause))
+			c = failure(s, fmt.Sprintf("%s %s: %v", s.GetMethod(), errtext.Panicked, cause))
 			c.Result.Stack = string(debug.Stack())
 		}
 	}()
@@ -110,10 +118,28 @@ func (p *Program) run(b *actors.Behavior, s *messages.TurnSample) (c Comparison)
 	if err != nil {
 		return Comparison{Incomparable: err}
 	}
-	return Comparison{Result: result, Differences: p.differences(s, recordedState, result)}
+	recorded := s.GetResult()
+	if runlist.IsWorkflow(b) && !s.GetQuery() {
+		recorded = failureIfParked(recorded, recordedState)
+		result = failureIfParked(result, result.GetState())
+	}
+	c = compareOutcomes(recorded, result)
+	if result.GetFailure() == "" && len(c.Differences) == 0 {
+		c.Differences = p.differences(s, recordedState, result)
+	}
+	return c
 }
 
-func (p *Program) failure(s *messages.TurnSample, text string) Comparison {
-	result := &messages.TurnResult{Failure: text}
-	return Comparison{Result: result, Differences: p.differences(s, nil, result)}
+// failureIfParked replaces the result of a turn that leaves its run parked.
+func failureIfParked(r *messages.TurnResult, state []byte) *messages.TurnResult {
+	run := &runpb.Run{}
+	if r.GetFailure() != "" || r.GetRejection() != nil || proto.Unmarshal(state, run) != nil || run.GetInfo().GetParked() == nil {
+		return r
+	}
+	parked := run.GetInfo().GetParked()
+	return &messages.TurnResult{Failure: "the run is parked: " + parked.GetReason(), Stack: parked.GetStack()}
+}
+
+func failure(s *messages.TurnSample, text string) Comparison {
+	return compareOutcomes(s.GetResult(), &messages.TurnResult{Failure: text})
 }

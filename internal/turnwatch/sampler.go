@@ -97,7 +97,7 @@ func (r *Reader) add(m *Method, sample []byte) {
 			r.tooLarge = map[string]uint64{}
 		}
 		r.tooLarge[m.String()]++
-		r.bytes.Add(SampleBytesMax) // the attempt cost as much
+		r.quotas[m.number].turns.Store(firstTurns) // further attempts would be as expensive
 	default:
 		r.samples = append(r.samples, sample)
 		r.bytes.Add(int64(len(sample)))

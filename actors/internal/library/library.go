@@ -69,11 +69,13 @@ type Effects interface {
 	StopTask(name, label string)
 }
 
-// Warnings is the part of a [Turn] that only logs.
+// Warnings is the part of a [Turn] that only reports problems.
 type Warnings interface {
 	// Warn logs through the turn's logger at once, however the turn ends. A node writes at most one line a second
 	// for each kind and message, so the message must be a constant. The attribute "suppressed" counts the other lines.
 	Warn(message string, args ...any)
+	// CountAsFailed makes the node count the turn as failed, although it commits.
+	CountAsFailed()
 	// SenderHandlesRejection reports whether the turn handles a send with IfRejected. The result must affect only
 	// logging: it is false when a check repeats the turn.
 	SenderHandlesRejection() bool
@@ -109,6 +111,8 @@ type Request struct {
 	SenderHandlesRejection bool
 	// SendNumber implements [Effects.SendNumber].
 	SendNumber uint64
+	// CountsAsFailed is set by [Warnings.CountAsFailed].
+	CountsAsFailed bool
 }
 
 // ErrYielded is the cause of the error of a turn that has called [Turn.Yield].

@@ -92,6 +92,8 @@ type Turn struct {
 	Took time.Duration
 
 	watched *turnwatch.Method
+	// parked is set if the turn has parked a workflow run.
+	parked bool
 }
 
 // Panic is a recovered panic of a handler.

@@ -57,8 +57,7 @@ func (rec *recording) deliver(t *Turn) {
 	}
 	rec.audience.Deliver(t.watched, t.outcome(), encoded)
 	e := &t.Effects
-	changes := e.Changed || e.Deleted || len(e.Buckets)+len(e.Atomic) > 0 || t.Atomic != nil
-	if rec.forLog && changes && e.Rejection == nil && !e.Erased && len(encoded) <= turnwatch.KeptBytesMax {
+	if rec.forLog && e.Rejection == nil && !e.Erased && len(encoded) <= turnwatch.KeptBytesMax {
 		e.Sample = encoded
 	}
 }
@@ -92,6 +91,8 @@ func (t *Turn) outcome() turnwatch.Outcome {
 	switch {
 	case t.Panic != nil:
 		return turnwatch.Panicked
+	case t.parked:
+		return turnwatch.Failed
 	case t.Err == nil && t.Effects.Rejection == nil:
 		return turnwatch.OK
 	case t.Err == nil:

@@ -152,3 +152,15 @@ func TestFrozenReaderOnlyLosesSamples(t *testing.T) {
 		t.Errorf("%d samples have %d bytes, and %d were dropped", len(list), proto.Size(left), left.GetDropped())
 	}
 }
+
+func TestHiddenMethodFailsOnlyClients(t *testing.T) {
+	list, _, _ := sayAll(t, 1, "one")
+	hidden := diary(unchanged, actors.Internal(say))
+	if c := compare(list[0], hidden); !strings.Contains(c.Result.GetFailure(), "is internal") {
+		t.Errorf("a call: %+v", c)
+	}
+	list[0].From = &messages.ActorName{Kind: "diary", Key: "b"}
+	if c := compare(list[0], hidden); len(c.Differences) > 0 {
+		t.Errorf("a send: %+v", c)
+	}
+}

@@ -32,6 +32,7 @@ func (s *Settings) AddNodeFlags(c *cobra.Command) {
 func (s *Settings) AddDevFlags(c *cobra.Command, nodes *int) {
 	g := cli.FlagGroup{Command: c, Title: "Common flags"}
 	g.Add("nodes", cli.Default(nodes, 3), "number of nodes; 1 with --watch or --debug")
+	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("data-dir", &s.Dir, "directory for the data; default: in memory")
 	g.Add("listen", cli.ListenFlag(cli.Default(&s.Listen, cluster.DefaultListen)),
 		"address of the first node; the ports of the others follow in steps of 10")
@@ -96,7 +97,6 @@ func (s *Settings) newClusterFlags(g cli.FlagGroup) {
 }
 
 func (s *Settings) placementFlags(g cli.FlagGroup) {
-	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("zone", &s.Zone, "failure domain (rack, data center); replicas spread across zones", cli.TakesName)
 	g.Add("master-zones", &s.MasterZones, "zones where masters belong, the best first; same value on all nodes")
 	g.Add("weight", cli.Default(&s.Weight, 1), "capacity relative to other nodes", cli.NonZero)

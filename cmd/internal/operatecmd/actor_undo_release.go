@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,9 @@ type releaseCounts struct {
 	byRelease map[string]int
 	// These count the selected release's turns that would store other data, that would differ only otherwise, and that can't be compared.
 	wrong, otherwise, incomparable int
+	// omissions counts the turns that should have stored data, but stored none. omission describes the first.
+	omissions int
+	omission  string
 	// example describes the first incomparable turn.
 	example string
 }
@@ -121,7 +125,8 @@ func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) boo
 		if t.GetRejection() != nil || !protocol.IsHandler(t.GetMethod()) || !s.inScope(t.Part()) {
 			return false
 		}
-		if t.GetErasure() != nil || (!inTransaction && !protocol.ChangesData(t.Turn)) { // it has nothing to undo, and no inputs
+		if t.GetErasure() != nil || (!inTransaction && !protocol.ChangesData(t.Turn)) { // it has nothing to undo
+			r.checkOmission(t, counts)
 			return t.Release == r.name && !r.ifDifferent
 		}
 		counts.byRelease[t.Release]++
@@ -135,7 +140,7 @@ func (r *releaseFilter) isWrong(t pointintime.Turn, counts *releaseCounts) bool 
 	case err != nil:
 		counts.incomparable++
 		if counts.example == "" {
-			counts.example = fmt.Sprintf("%s of %s/%s at %s: %v", t.GetMethod(), t.GetKind(), t.GetKey(), clockText(t.Time), err)
+			counts.example = describeTurn(t) + ": " + err.Error()
 		}
 	case c.ChangesData():
 		counts.wrong++
@@ -144,6 +149,20 @@ func (r *releaseFilter) isWrong(t pointintime.Turn, counts *releaseCounts) bool 
 		counts.otherwise++
 	}
 	return false
+}
+
+func (r *releaseFilter) checkOmission(t pointintime.Turn, counts *releaseCounts) {
+	if t.Release != r.name || !r.ifDifferent {
+		return
+	}
+	if c, err := r.compare(t); err == nil && c.ChangesData() {
+		counts.omissions++
+		counts.omission = cmp.Or(counts.omission, describeTurn(t))
+	}
+}
+
+func describeTurn(t pointintime.Turn) string {
+	return fmt.Sprintf("%s of %s/%s at %s", t.GetMethod(), t.GetKind(), t.GetKey(), clockText(t.Time))
 }
 
 // compare runs a turn again. A failure says nothing about the correct result.
@@ -171,6 +190,10 @@ func (r *releaseFilter) report(env *cli.Env, counts *releaseCounts) {
 	if compared := counts.byRelease[r.name] - counts.incomparable; r.ifDifferent && compared > 0 {
 		env.Say("ran %s of release %s again: %d would store other data", english.Count(compared, "turn"), r.name, counts.wrong)
 	}
+	if counts.omissions > 0 {
+		fmt.Fprintf(env.Err, "warning: %s stored nothing, unlike this program, such as %s; repeat those commands\n",
+			english.Count(counts.omissions, "turn"), term.Printable(counts.omission))
+	}
 	if counts.otherwise > 0 {
 		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n",
 			english.Count(counts.otherwise, "turn"))
@@ -191,14 +214,17 @@ func (counts *releaseCounts) incomplete() error {
 }
 
 // noMatch returns the error of a filter that has selected nothing. scope names the actors and the period.
-func (r *releaseFilter) noMatch(counts *releaseCounts, scope string) error {
+func (r *releaseFilter) noMatch(counts *releaseCounts, methods []string, scope string) error {
 	if err := counts.incomplete(); err != nil {
 		return err
+	}
+	if counts.omissions > 0 {
+		return exit.Errorf(exit.NotFound, "the wrong turns of release %s stored nothing to undo", r.name)
 	}
 	if counts.byRelease[r.name] > 0 && r.ifDifferent {
 		return exit.Errorf(exit.NotFound, "this program would store the same data as release %s; is it the fixed program?", r.name)
 	}
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(counts.byRelease)), func(name string) bool { return name == "" })
-	return exit.Errorf(exit.NotFound, "no selected turn of release %s changed %s; releases with such changes: [%s]",
-		term.Printable(r.name), scope, term.Printable(strings.Join(names, ", ")))
+	return exit.Errorf(exit.NotFound, "found no change by %s to %s; releases with such changes: [%s]",
+		term.Printable(r.text(methods)), scope, term.Printable(strings.Join(names, ", ")))
 }

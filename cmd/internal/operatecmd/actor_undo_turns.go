@@ -379,7 +379,7 @@ func (s *turnSelection) checkMatches(f *selectedTurns) error {
 	case s.repair != "":
 		return exit.Errorf(exit.NotFound, "repair %s has not changed %s up to %s", s.repair, target, clockText(f.end))
 	case s.byRelease.name != "":
-		return s.byRelease.noMatch(&f.ofRelease, target+" "+s.periodText(f.end))
+		return s.byRelease.noMatch(&f.ofRelease, s.methods, target+" "+s.periodText(f.end))
 	default:
 		return exit.Errorf(exit.NotFound, "no turn of %s changed %s %s; methods with changes since its start: [%s]",
 			term.Printable(strings.Join(s.methods, " or ")), target, s.periodText(f.end),

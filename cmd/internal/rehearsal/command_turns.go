@@ -62,10 +62,12 @@ func (t *turnFlags) check(c *cobra.Command) error {
 		return exit.Errorf(exit.Usage, "--kind and --save need --live or --replay")
 	case t.selected() && slices.ContainsFunc([]string{"sample", "seeds", "scenario", "at"}, given):
 		return exit.Errorf(exit.Usage, "--sample, --seeds, --scenario and --at need a backup; --share sets how many turns --live samples")
-	case given("share") && (!t.live || !validShare):
-		return exit.Errorf(exit.Usage, "--share needs --live, and a number from 0 to 1")
-	case given("limit") && (!t.live || t.limit < 1):
-		return exit.Errorf(exit.Usage, "--limit needs --live, and a positive number")
+	case !t.live && (given("share") || given("limit")):
+		return exit.Errorf(exit.Usage, "--share and --limit need --live")
+	case !validShare:
+		return exit.Errorf(exit.Usage, "--share must be from 0 to 1; 0.05 is 5%%")
+	case given("limit") && t.limit < 1:
+		return exit.Errorf(exit.Usage, "--limit must be positive")
 	case given("turn") && (t.replay == "" || t.turn < 1):
 		return exit.Errorf(exit.Usage, "--turn needs --replay, and the number of a turn in a report")
 	}
@@ -90,7 +92,7 @@ func (f *flags) rehearseTurns(ctx context.Context, env *cli.Env) error {
 	if err := t.saving(env, func(save turnVisitor) error { return f.compareTurns(ctx, env, comparer, save) }); err != nil {
 		return err
 	}
-	r := comparer.finish(expected)
+	r := comparer.finish(expected, t.kinds)
 	if ctx.Err() != nil {
 		r.Incomplete = "the rehearsal was interrupted"
 	}

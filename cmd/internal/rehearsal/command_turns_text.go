@@ -25,7 +25,7 @@ func (r *turnReport) text(p *term.Page) {
 		p.Data("")
 	}
 	verdictText(p, &r.Verdict, r.Incomplete)
-	summaryLine(p, "turns", fmt.Sprintf("%s of %s: %s different, %s not comparable",
+	summaryLine(p, "turns", fmt.Sprintf("%s in %s: %s different, %s not comparable",
 		number(r.Turns), counted(len(r.Methods), "method"), number(r.Different), number(r.Incomparable)))
 	if len(r.Releases) > 0 {
 		summaryLine(p, "compared with", term.Printable(strings.Join(r.Releases, ", ")))
@@ -35,9 +35,6 @@ func (r *turnReport) text(p *term.Page) {
 	}
 	if r.Dropped > 0 {
 		summaryLine(p, "dropped", counted(int(r.Dropped), "turn")+", which came too fast")
-	}
-	for _, name := range sortedKeys(r.TooLarge) {
-		summaryLine(p, "too large", counted(int(r.TooLarge[name]), "turn")+" of "+term.Printable(name))
 	}
 	for _, node := range sortedKeys(r.Unsampled) {
 		summaryLine(p, "not sampled", term.Printable(node+": "+r.Unsampled[node]))

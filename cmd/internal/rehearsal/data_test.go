@@ -219,7 +219,8 @@ func TestExamplesAreTheFirstKeys(t *testing.T) {
 		"lease.version": actors.Version(3), "lease.upgrade": actors.Upgrade(3, func(blob) error { return errors.New("no currency") }),
 	})...)
 	const detail = "its state cannot be upgraded to version 3: no currency"
-	if want := []Example{{"a", detail}, {"b", detail}, {"c", detail}}; !slices.Equal(r.Findings[0].Examples, want) {
+	want := []Example{{Key: "a", Detail: detail}, {Key: "b", Detail: detail}, {Key: "c", Detail: detail}}
+	if !slices.Equal(r.Findings[0].Examples, want) {
 		t.Errorf("examples %q, want %q", r.Findings[0].Examples, want)
 	}
 }

@@ -3,9 +3,11 @@ package rehearsal
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/samples"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
@@ -13,6 +15,8 @@ import (
 
 // turnCheck is the check of all findings about sampled turns.
 const turnCheck = "turn"
+
+const incomparableAdvice = "Test the method in another way, and accept this finding."
 
 // turnReport is the result of a rehearsal on sampled turns.
 type turnReport struct {
@@ -34,8 +38,10 @@ type sampleGaps struct {
 	// Dropped counts the turns that came faster than the command ran them. TooLarge is indexed like Methods.
 	Dropped  uint64            `json:"dropped"`
 	TooLarge map[string]uint64 `json:"too_large"`
-	// Unsampled maps the members that sent nothing to the cause.
+	// Unsampled maps the members whose turns are missing, in whole or in part, to the cause.
 	Unsampled map[string]string `json:"unsampled_nodes"`
+	// behind is set if that has all members.
+	behind bool
 }
 
 type turnCounts struct {
@@ -87,7 +93,7 @@ func (tc *turnComparer) compare(s *messages.TurnSample, number int) samples.Comp
 	if !slices.Contains(r.Releases, s.GetRelease()) {
 		r.Releases = append(r.Releases, s.GetRelease())
 	}
-	for p, detail := range problemsOf(s, c) {
+	for p, detail := range problemsOf(c) {
 		key := methodField{method, p.Subject}
 		if tc.findings[key] == nil && tc.fields[method] >= findingsMax && p.Severity == Breaks {
 			key.field = "others" // the names of buckets may come from the data
@@ -106,14 +112,14 @@ func (tc *turnComparer) compare(s *messages.TurnSample, number int) samples.Comp
 }
 
 // problemsOf maps the problems of a turn to their details. The subjects lack the method.
-func problemsOf(s *messages.TurnSample, c samples.Comparison) map[Problem]string {
-	failed := s.GetResult().GetFailure()
+func problemsOf(c samples.Comparison) map[Problem]string {
+	failed := c.RecordedFailure
 	fails := c.Result.GetFailure()
 	switch {
 	case c.Incomparable != nil:
 		return map[Problem]string{{
-			Subject: "incomparable", Severity: Incomparable, Text: "The program needs an input that the samples lack.",
-			Advice: "Test the method in another way, and accept this finding.",
+			Subject: "incomparable", Severity: Incomparable, Text: "The turns cannot run again.",
+			Advice: incomparableAdvice,
 		}: c.Incomparable.Error()}
 	case failed != "" && fails != "":
 		return map[Problem]string{{
@@ -133,12 +139,19 @@ func problemsOf(s *messages.TurnSample, c samples.Comparison) map[Problem]string
 	return problems
 }
 
-// finish completes the report. It names the methods of the behaviors that had no turn.
-func (tc *turnComparer) finish(behaviors []*actors.Behavior) *turnReport {
+// finish completes the report. It names the methods of the behaviors that had no turn. Each required kind must have one.
+func (tc *turnComparer) finish(behaviors []*actors.Behavior, required []string) *turnReport {
 	r := tc.report
 	for key, f := range tc.findings {
 		f.Of = r.Methods[key.method].Turns
 		r.Add(*f)
+	}
+	for name, count := range r.TooLarge {
+		kind, method, _ := strings.Cut(name, ".")
+		r.Add(Finding{Problem: Problem{
+			Check: turnCheck, Kind: kind, Subject: method + "/too-large", Severity: Incomparable, Advice: incomparableAdvice,
+			Text: "The nodes left out " + counted(int(count), "turn") + " with more than 1 MiB of data.",
+		}})
 	}
 	for _, b := range behaviors {
 		r.Unseen = append(r.Unseen, unseenMethods(b, r.Methods)...)
@@ -148,22 +161,26 @@ func (tc *turnComparer) finish(behaviors []*actors.Behavior) *turnReport {
 	switch {
 	case r.Turns == 0:
 		r.Incomplete = "no turn was sampled"
+	case r.behind:
+		r.Incomplete = "the command fell behind, or lost all nodes"
+	case slices.ContainsFunc(required, func(kind string) bool { return slices.Contains(r.Unseen, kind+".*") }):
+		r.Incomplete = "a kind of --kind had no turn"
 	case r.count(func(f Finding) bool { return f.Severity == Incomparable && !f.Accepted }) > 0:
 		r.Incomplete = "some turns are not comparable"
 	}
 	return r
 }
 
-// unseenMethods returns KIND.* if no method was seen.
+// unseenMethods returns KIND.* if no method was seen. It omits the runtime's own methods, such as those of all workflows.
 func unseenMethods(b *actors.Behavior, seen map[string]*turnCounts) (unseen []string) {
-	handlers := slices.DeleteFunc(b.Methods(), func(m *actors.Method) bool { return protocol.IsRelationMethod(m.Name) })
-	for _, m := range handlers {
-		if seen[m.String()] == nil {
+	if !slices.ContainsFunc(b.Methods(), func(m *actors.Method) bool { return seen[m.String()] != nil }) {
+		return []string{b.Kind() + ".*"}
+	}
+	for _, m := range b.Methods() {
+		ofWorkflows := runlist.IsWorkflow(b) && (m.Internal || schema.OfEngine(m.Request.Descriptor()))
+		if seen[m.String()] == nil && !ofWorkflows && !protocol.IsRelationMethod(m.Name) {
 			unseen = append(unseen, m.String())
 		}
-	}
-	if len(unseen) == len(handlers) {
-		return []string{b.Kind() + ".*"}
 	}
 	return unseen
 }

@@ -29,10 +29,15 @@ type liveSample struct {
 	// mu guards gaps, and lets visit take one turn at a time.
 	mu    sync.Mutex
 	visit func(*messages.TurnSample) error
+	// covered has the time for which each node's turns were visited.
+	covered map[string]time.Duration
 }
 
-// errSampled ends the streams without an error.
-var errSampled = errors.New("the sample is complete")
+// These end the streams without an error.
+var (
+	errSampled  = errors.New("the sample has enough turns")
+	errTimeOver = errors.New("the time of the sample is over")
+)
 
 // read visits turns for some time, or until the context ends.
 func (l *liveSample) read(ctx context.Context, remote *nodeapi.Remote, duration time.Duration) error {
@@ -45,6 +50,7 @@ func (l *liveSample) read(ctx context.Context, remote *nodeapi.Remote, duration 
 	if err != nil {
 		return err
 	}
+	l.covered = map[string]time.Duration{}
 	clients := map[string]*nodeapi.Client{}
 	for i := range status.Members {
 		m := &status.Members[i]
@@ -57,16 +63,30 @@ func (l *liveSample) read(ctx context.Context, remote *nodeapi.Remote, duration 
 	l.env.Say("sampling the turns of %s for %v", counted(len(clients), "node"), duration)
 	sampling, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	defer time.AfterFunc(duration, func() { end(errSampled) }).Stop()
+	defer time.AfterFunc(duration, func() { end(errTimeOver) }).Stop()
 	var streams sync.WaitGroup
 	for name, node := range clients {
 		streams.Go(func() { l.follow(sampling, end, name, node) })
 	}
 	streams.Wait()
-	if err := context.Cause(sampling); ctx.Err() == nil && !errors.Is(err, errSampled) {
+	switch err := context.Cause(sampling); {
+	case errors.Is(err, errTimeOver):
+		l.notePartialNodes(duration)
+		l.gaps.behind = len(l.gaps.Unsampled) == len(clients)
+	case !errors.Is(err, errSampled):
 		return err
 	}
 	return nil
+}
+
+// notePartialNodes finds the nodes that were lost, or whose turns still waited at the end.
+func (l *liveSample) notePartialNodes(duration time.Duration) {
+	const heartbeat = time.Second
+	for node, covered := range l.covered {
+		if covered+heartbeat < duration*3/4 {
+			l.gaps.Unsampled[node] = fmt.Sprintf("only %v of %v were compared", covered.Round(100*time.Millisecond), duration)
+		}
+	}
 }
 
 // follow reads the stream of a node, also across its restarts. An error that concerns all nodes goes to fail.
@@ -109,6 +129,9 @@ func (l *liveSample) take(ctx context.Context, node, data string) error {
 	l.gaps.Dropped += batch.GetDropped()
 	for method, count := range batch.GetTooLarge() {
 		l.gaps.TooLarge[method] += count
+	}
+	if ctx.Err() == nil || l.covered[node] == 0 {
+		l.covered[node] += time.Duration(batch.GetCovers())
 	}
 	for _, encoded := range batch.GetSamples() {
 		if ctx.Err() != nil {

@@ -302,6 +302,7 @@ func (l *life) heal() {
 		l.followAdvice(r)
 		members := len(l.site.members)
 		moves := r.MovesUnderWay + r.MovesToCome + r.MovesProposed + len(r.Joining)
+		r.Alerts = slices.DeleteFunc(r.Alerts, reportsIntendedFailures)
 		remarks := len(r.Problems) + len(r.Alerts) + len(r.OpenStates)
 		if r.Word != apitypes.Healthy || r.Nodes != members || r.NodesUp != members || moves+remarks > 0 {
 			return fmt.Errorf("%s: %s; %d moves; %q, %q, %+v, %+v",
@@ -317,6 +318,11 @@ func (l *life) heal() {
 	for _, dir := range retired {
 		l.must(os.RemoveAll(dir))
 	}
+}
+
+// reportsIntendedFailures reports whether an alert names only the method that the workload makes fail.
+func reportsIntendedFailures(a apitypes.Alert) bool {
+	return a.Name == "turns_failing" && strings.Contains(a.Message, " of "+app.Echo.String()+" fail ")
 }
 
 func (l *life) followAdvice(r *report) {

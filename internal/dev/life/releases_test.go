@@ -1,12 +1,14 @@
 package life
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -14,7 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
-	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // This file has the actions that change the program.
@@ -94,14 +95,8 @@ func (l *life) rollBack() {
 
 // rehearseLive runs the workload's turns again with the same program. Each must have the same result.
 func (l *life) rehearseLive() {
-	ctx, stop := context.WithCancel(l.ctx)
-	defer stop()
-	work := l.work
-	go func() {
-		for sched.Sleep(ctx, 10*time.Millisecond) == nil {
-			work.hurry()
-		}
-	}()
+	const turnsPerCaller = 50_000
+	defer l.addCallers(*sampled / turnsPerCaller)()
 	byMethod := map[string]int{}
 	for left := *sampled; left > 0; {
 		var report struct {
@@ -118,6 +113,31 @@ func (l *life) rehearseLive() {
 		}
 	}
 	l.t.Logf("%d turns had the same results: %v", *sampled, byMethod)
+}
+
+// addCallers adds callers without pauses to the features that cause most turns. Their operations end before stop returns.
+func (l *life) addCallers(each int) (stop func()) {
+	busy := []string{transactionFeature, localFeature, timerFeature, "send with a reply", "ask and derived value", "workflow"}
+	work := l.work
+	var stopped atomic.Bool
+	var callers sync.WaitGroup
+	for _, f := range slices.Repeat(features, each) {
+		if !slices.Contains(busy, f.name) {
+			continue
+		}
+		random := rand.New(rand.NewPCG(l.random.Uint64(), 0))
+		callers.Go(func() {
+			for !stopped.Load() {
+				if work.use(l.ctx, f, random) != nil {
+					return
+				}
+			}
+		})
+	}
+	return func() {
+		stopped.Store(true)
+		callers.Wait()
+	}
 }
 
 // undoRelease asks for the wrong turns of a correct release. The archive must have its turns, and none may be undone.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -84,12 +85,19 @@ func (rn *runner) refuseBackingOff(a *activation, left uint64) {
 		code := messages.Code_CODE_FAILED
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
+		} else {
+			rn.countRefusedCall(t)
 		}
 		rn.reads.answerError(t, &messages.Reply{
 			Code: code, RetryAfterMs: uint32(left * uint64(rn.env.Cfg.Limits.Tick/time.Millisecond)),
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
 	}
+}
+
+// countRefusedCall counts a call that fails because of earlier panics or timeouts.
+func (rn *runner) countRefusedCall(t *turn) {
+	rn.host.Turns.Watch.Of(t.Method).Count(turnwatch.Call, turnwatch.Failed, 0)
 }
 
 func (t *turn) ofDiscardedLag() bool {
@@ -106,6 +114,7 @@ func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 	if n == 0 {
 		return nil
 	}
+	rn.countRefusedCall(t)
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"request quarantined for %v: %s of %s %s or timed out on it %d times; nothing was changed, fix the handler",
 		turns.QuarantineTime, t.Name(), id, errtext.Panicked, n)}

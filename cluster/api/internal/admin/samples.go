@@ -79,6 +79,7 @@ func (s *Samples) stream(ctx context.Context, out *streams.SSE, reader *turnwatc
 	ticker := time.NewTicker(sampleTick)
 	defer ticker.Stop()
 	var periodStart time.Time
+	sent := time.Now()
 	for out.Flush() == nil {
 		select {
 		case <-ticker.C:
@@ -94,6 +95,8 @@ func (s *Samples) stream(ctx context.Context, out *streams.SSE, reader *turnwatc
 			continue
 		}
 		batch.Release = s.Release
+		batch.Covers = int64(time.Since(sent))
+		sent = time.Now()
 		data, err := proto.Marshal(batch)
 		if err != nil {
 			return
