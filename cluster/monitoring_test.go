@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/ringmaster/ringmaster/examples/counter"
 )
 
 var (
@@ -159,6 +161,9 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	await(t, "the node to be ready", n.Ready())
 	subscribeIdle(t, n)
 	scheduleIdleBackups(t, n)
+	if _, err := counter.Get.Call(t.Context(), n.Client(), "a", nil); err != nil {
+		t.Fatal(err)
+	}
 
 	queries := ruleQueries(t, "../deploy/prometheus/rules.yaml")
 	boards, err := filepath.Glob("../deploy/grafana/*.json")

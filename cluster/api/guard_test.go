@@ -13,11 +13,13 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/internal/devclock"
+	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,6 +31,8 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Routes = (&keyring.Cluster{}).Routes()
 		c.Dashboard, c.Masterships = struct{ api.Dashboard }{}, func() []api.MastershipChange { return nil }
 		c.Timeline, c.Tasks = (&timeline.Reader{}).Events, oneTask
+		c.Sampler = &turnwatch.Sampler{}
+		maps.Copy(c.Routes, (&activity.Reader{}).Routes())
 		maps.Copy(c.Routes, timeline.Routes(nil))
 		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
 		maps.Copy(c.Routes, (&autobackup.Service{}).Routes())

@@ -157,14 +157,14 @@ func turnsTable(p *term.Page, view *apitypes.HistoryView) {
 // changesText adds a turn with its changes and its state.
 func changesText(p *term.Page, t *apitypes.TurnView) {
 	head := t.Time.Local().Format(turnTimeLayout) + "  " + methodCell(t) + " by " + causeCell(t)
+	if t.Release != "" {
+		head += ", release " + term.Printable(t.Release)
+	}
 	if t.Version > 0 {
 		head += fmt.Sprintf(", version %d", t.Version)
 	}
 	if t.Result != "ok" || t.Message != "" {
 		head += ", " + resultCell(t)
-	}
-	if t.Release != "" {
-		head += ", release " + term.Printable(t.Release)
 	}
 	p.Data(head)
 	if t.Transaction != nil {

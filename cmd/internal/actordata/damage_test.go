@@ -122,7 +122,7 @@ func TestFindDamage(t *testing.T) {
 		for i, c := range cases {
 			if turns := strings.Fields(strings.TrimPrefix(c.turns, "new")); round < len(turns) {
 				sizes[i] = max(sizes[i], 1)
-				if err := sorter.Add(Turn{turnOf(keyOf(i), turns[round], &sizes[i]), time.Unix(1, 0)}); err != nil {
+				if err := sorter.Add(Turn{Turn: turnOf(keyOf(i), turns[round], &sizes[i]), Time: time.Unix(1, 0)}); err != nil {
 					t.Fatal(err)
 				}
 			}

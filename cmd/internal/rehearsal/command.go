@@ -27,7 +27,7 @@ func Command(env *cli.Env) *cobra.Command {
 	var f flags
 	c := &cobra.Command{
 		Use:   "rehearse {BACKUP | --live | --replay FILE}",
-		Short: "Try this program on a backup or on real requests before deploying it",
+		Short: "Try this program on a backup or on real requests",
 		Long: `Checks this program against the data in a backup, and prints what a deploy
 would break, for how many actors, with examples. Run it with the new program.
 It needs no cluster, runs no task and changes nothing.
