@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { executable, launch, open, review } from "./browser.mjs";
+import { executable, launch, open, patience, review } from "./browser.mjs";
 import { start, workflowProgram } from "./nodes.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
@@ -25,7 +25,11 @@ test("a wrong bonus in 2 of 40 wallets is found, traced to its release, and undo
       });
     });
   const awaitOutput = async (line, pattern) => {
-    while (!pattern.test((await run(good, line)).out)) await pause(200, undefined, { signal: t.signal });
+    for (const end = Date.now() + patience; ; await pause(200)) {
+      const { out, all } = await run(good, line);
+      if (pattern.test(out)) return;
+      assert.ok(Date.now() < end, `'${line}' does not print ${pattern}:\n${all}`);
+    }
   };
   let rounds = 0;
   const payAll = async () => {
