@@ -32,7 +32,6 @@ func (s *Settings) AddNodeFlags(c *cobra.Command) {
 func (s *Settings) AddDevFlags(c *cobra.Command, nodes *int) {
 	g := cli.FlagGroup{Command: c, Title: "Common flags"}
 	g.Add("nodes", cli.Default(nodes, 3), "number of nodes; 1 with --watch or --debug")
-	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("data-dir", &s.Dir, "directory for the data; default: in memory")
 	g.Add("listen", cli.ListenFlag(cli.Default(&s.Listen, cluster.DefaultListen)),
 		"address of the first node; the ports of the others follow in steps of 10")
@@ -53,6 +52,7 @@ func (s *Settings) AddDevFlags(c *cobra.Command, nodes *int) {
 }
 
 func (s *Settings) commonFlags(g cli.FlagGroup) {
+	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("name", &s.Name, "node name, unique in the cluster; kept in the data directory", cli.TakesName)
 	g.Add("data-dir", &s.Dir, "directory for identity and data; one process at a time")
 	g.Add("in-memory", &s.InMemory, "keep data in memory only, instead of --data-dir")
