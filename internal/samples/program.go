@@ -98,10 +98,12 @@ func (p *Program) Compare(s *messages.TurnSample) Comparison {
 	done := make(chan Comparison, 1)
 	go func() { done <- p.run(b, s) }()
 	limit := max(p.TimeLimit, b.TurnLimit())
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
 	select {
 	case c := <-done:
 		return c
-	case <-time.After(limit):
+	case <-timer.C:
 		p.stuck[method] = Comparison{Incomparable: fmt.Errorf("an earlier turn of %s did not return", s.GetMethod())}
 		return failure(s, fmt.Sprintf("%s did not return within %v", s.GetMethod(), limit))
 	}

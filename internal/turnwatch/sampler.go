@@ -13,9 +13,10 @@ const (
 	// ReadersMax limits the readers of a node, and queueBytes what waits for each.
 	ReadersMax = 4
 	queueBytes = 1 << 20
-	// SampleBytesMax limits a sample for a reader, and KeptBytesMax one for the log.
+	// SampleBytesMax limits a sample for a reader.
 	SampleBytesMax = 1 << 20
-	KeptBytesMax   = 64 << 10
+	// KeptBytesMax limits a sample for the log.
+	KeptBytesMax = 64 << 10
 	// firstTurns is how many turns of each method a reader gets in each period besides its share, so that rare methods appear. It
 	// gets as many failed turns.
 	firstTurns = 20

@@ -54,7 +54,7 @@ type Config struct {
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		&partsCollector{cfg}, &ringCollector{cfg}, &certificateCollector{cfg}, &spaceCollector{cfg.Store}, newTasksCollector(cfg),
-		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg), turnsCollector{cfg.Turns},
+		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg), &turnsCollector{cfg.Turns},
 	}
 }
 

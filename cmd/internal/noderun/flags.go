@@ -52,7 +52,6 @@ func (s *Settings) AddDevFlags(c *cobra.Command, nodes *int) {
 }
 
 func (s *Settings) commonFlags(g cli.FlagGroup) {
-	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 	g.Add("name", &s.Name, "node name, unique in the cluster; kept in the data directory", cli.TakesName)
 	g.Add("data-dir", &s.Dir, "directory for identity and data; one process at a time")
 	g.Add("in-memory", &s.InMemory, "keep data in memory only, instead of --data-dir")
@@ -63,6 +62,7 @@ func (s *Settings) commonFlags(g cli.FlagGroup) {
 	g.Add("certs-dir", &s.CertsDir, "directory with ca.crt, node.crt, node.key and gossip.key")
 	g.Add("memory", cli.SizeFlag(&s.Memory, 1),
 		"memory budget, such as 512MiB or 4GiB; 0: 4/5 of the cgroup's limit, or else half of the machine's memory")
+	g.Add("release", &s.Release, "name of the application's release; default: the program's tag, commit or checksum", cli.TakesName)
 }
 
 func (s *Settings) networkFlags(g cli.FlagGroup) {
