@@ -35,8 +35,10 @@ type Program struct {
 	behaviors map[string]*actors.Behavior
 	// buckets is indexed by kind and bucket.
 	buckets map[string]map[string]protoreflect.MessageType
-	// stuck has the result of each method with a handler that still runs.
-	stuck map[[2]string]Comparison
+	// stuck has the methods with a handler that still runs.
+	stuck map[[2]string]bool
+	// worker is nil until a handler runs with a time limit.
+	worker *worker
 }
 
 // DefaultTimeLimit is longer than nodes allow a turn by default.
@@ -46,13 +48,21 @@ const DefaultTimeLimit = 10 * time.Second
 func NewProgram(behaviors []*actors.Behavior) *Program {
 	p := &Program{
 		behaviors: map[string]*actors.Behavior{}, buckets: map[string]map[string]protoreflect.MessageType{},
-		stuck: map[[2]string]Comparison{},
+		stuck: map[[2]string]bool{},
 	}
 	for _, b := range behaviors {
 		p.behaviors[b.Kind()] = b
 		p.buckets[b.Kind()] = schema.BucketTypes(b)
 	}
 	return p
+}
+
+// Close ends the goroutine that a TimeLimit needs.
+func (p *Program) Close() {
+	if p.worker != nil {
+		p.worker.stop()
+		p.worker = nil
+	}
 }
 
 // Comparison is what a turn does when it runs again.
@@ -92,21 +102,20 @@ func (p *Program) Compare(s *messages.TurnSample) Comparison {
 		return p.run(b, s)
 	}
 	method := [2]string{s.GetKind(), s.GetMethod()}
-	if c, stuck := p.stuck[method]; stuck {
-		return c
+	if p.stuck[method] {
+		return Comparison{Incomparable: fmt.Errorf("an earlier turn of %s did not return", s.GetMethod())}
 	}
-	done := make(chan Comparison, 1)
-	go func() { done <- p.run(b, s) }()
+	if p.worker == nil {
+		p.worker = startWorker()
+	}
 	limit := max(p.TimeLimit, b.TurnLimit())
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case c := <-done:
+	var c Comparison
+	if p.worker.run(limit, func() { c = p.run(b, s) }) {
 		return c
-	case <-timer.C:
-		p.stuck[method] = Comparison{Incomparable: fmt.Errorf("an earlier turn of %s did not return", s.GetMethod())}
-		return failure(s, fmt.Sprintf("%s did not return within %v", s.GetMethod(), limit))
 	}
+	p.Close()
+	p.stuck[method] = true
+	return failure(s, fmt.Sprintf("%s did not return within %v", s.GetMethod(), limit))
 }
 
 func (p *Program) run(b *actors.Behavior, s *messages.TurnSample) (c Comparison) {

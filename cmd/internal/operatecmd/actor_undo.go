@@ -66,6 +66,7 @@ that undoes it.`,
 			if err := u.turns.check(args[0]); err != nil {
 				return err
 			}
+			defer u.turns.byRelease.close()
 			if err := u.checkUntil(); err != nil {
 				return err
 			}

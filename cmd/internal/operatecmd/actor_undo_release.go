@@ -73,6 +73,12 @@ func (r *releaseFilter) prepare(env *cli.Env, kind string) error {
 	return nil
 }
 
+func (r *releaseFilter) close() {
+	if r.program != nil {
+		r.program.Close()
+	}
+}
+
 func (r *releaseFilter) flags() (flags []string) {
 	if r.name != "" {
 		flags = []string{"--release", r.name}

@@ -81,6 +81,7 @@ func (f *flags) rehearseTurns(ctx context.Context, env *cli.Env) error {
 		return exit.Errorf(exit.Usage, "this program has no kind %q, only %s", t.kinds[i], strings.Join(env.Kinds(), ", "))
 	}
 	program := samples.NewProgram(env.Behaviors)
+	defer program.Close()
 	var expected []*actors.Behavior
 	if t.turn > 0 { // a debugger may stop the handler
 		program.Logger = slog.New(slog.NewTextHandler(env.Err, nil))
