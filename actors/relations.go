@@ -193,6 +193,9 @@ func (t *turn) addSend(s *messages.Send) {
 
 // endRelations tells the other ends of all relations that the actor is gone.
 func (t *turn) endRelations(cause string) {
+	if h := t.activation.host; h != nil && h.KeepsRelations {
+		return
+	}
 	t.endMemberships()
 	if !relationCounts.Has(t, protocol.CountsKey) {
 		return

@@ -28,7 +28,6 @@ func (a *Activation) Record(in Input, r *library.Recording) (effects Effects, er
 	cached := a.cache != nil
 	if r.Chosen {
 		r.Sample = a.sampleOf(&in, cached)
-		a.recordCounts()
 	}
 	returned := false
 	defer func() {
@@ -89,14 +88,6 @@ func (a *Activation) sampleOf(in *Input, cached bool) *messages.TurnSample {
 		s.Buckets.Entries = sortedWrites(a.recent)
 	}
 	return s
-}
-
-// recordCounts reads the counts of the actor's relations, which another program needs to delete the actor.
-func (a *Activation) recordCounts() {
-	read := &bucketReader{activation: a}
-	if _, known := read.unstored(entry{protocol.CountsBucket, protocol.CountsKey}); !known && read.store() != nil {
-		_, _, _ = read.store().Get(protocol.CountsBucket, []byte(protocol.CountsKey)) // after an error, the entry stays unknown
-	}
 }
 
 // recordRecent notes that a handler reads a recent write.

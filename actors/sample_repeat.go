@@ -33,7 +33,10 @@ func (b *Behavior) Repeat(
 	}()
 	a.Among(among, true)
 	a.Elsewhere(func(kind string) bool { return usesKind(s, kind) })
-	a.SetHost(&library.Host{Repeats: true, Logger: logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes())})
+	a.SetHost(&library.Host{
+		Repeats: true, KeepsRelations: !s.GetResult().GetDeleted(),
+		Logger: logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes()),
+	})
 	effects, err := a.commandOrQuery(b.inputOf(s))
 	if store.Missed != nil {
 		return nil, nil, store.Missed

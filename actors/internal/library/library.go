@@ -95,6 +95,8 @@ type Host struct {
 	Yields bool
 	// Repeats is set if the host only runs turns again, so that no topic needs room for their messages.
 	Repeats bool
+	// KeepsRelations is set if a deletion ends no relations. The sample of a turn that kept its actor lacks them.
+	KeepsRelations bool
 	// Logger receives what handlers log; nil: nothing is logged.
 	Logger *slog.Logger
 	// Warnings limits [Warnings.Warn]; nil: there is no limit.

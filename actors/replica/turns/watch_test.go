@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/samples"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
@@ -163,4 +165,40 @@ func TestHiddenMethodFailsOnlyClients(t *testing.T) {
 	if c := compare(list[0], hidden); len(c.Differences) > 0 {
 		t.Errorf("a send: %+v", c)
 	}
+}
+
+func TestNewDeletionOfASubscriberIsADifference(t *testing.T) {
+	list, _, _ := sayAll(t, 1, "one")
+	counts, _ := proto.Marshal(&messages.RelationCounts{Own: 1})
+	known := list[0].GetBuckets()
+	known.Entries = append(known.Entries, &messages.BucketWrite{Bucket: protocol.CountsBucket, Key: []byte(protocol.CountsKey), Value: counts})
+	c := compare(list[0], diary(func(tx wordTx) error {
+		tx.Delete()
+		return nil
+	}))
+	if c.Incomparable != nil || !c.ChangesData() {
+		t.Errorf("got %+v, want another outcome", c)
+	}
+}
+
+func TestStuckHandlerSparesOtherMethods(t *testing.T) {
+	list, _, _ := sayAll(t, 1, "one")
+	synctest.Test(t, func(t *testing.T) {
+		program := samples.NewProgram([]*actors.Behavior{diary(func(wordTx) error {
+			<-t.Context().Done()
+			return nil
+		})})
+		defer program.Close()
+		program.TimeLimit = time.Minute
+		if c := program.Compare(list[0]); !strings.Contains(c.Result.GetFailure(), "did not return within") {
+			t.Errorf("the first turn: %+v", c)
+		}
+		if c := program.Compare(list[0]); c.Incomparable == nil {
+			t.Errorf("the second turn: %+v", c)
+		}
+		query := &messages.TurnSample{Kind: "diary", Key: "a", Method: "Look", Query: true}
+		if c := program.Compare(query); c.Incomparable != nil || len(c.Differences) > 0 {
+			t.Errorf("a query: %+v", c)
+		}
+	})
 }
