@@ -139,9 +139,9 @@ func (s *Stream) follow(ctx context.Context, addr string) error {
 }
 
 func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
-	query := url.Values{"from": {s.From}}
-	if s.Live || s.Path == apitypes.SamplesPath {
-		clear(query)
+	query := url.Values{}
+	if !s.Live && s.From != "" {
+		query.Set("from", s.From)
 	}
 	maps.Copy(query, s.Query)
 	r := nodehttp.Request{Method: http.MethodGet, Address: addr, Path: s.Path + "?" + query.Encode()}
