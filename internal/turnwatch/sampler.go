@@ -79,12 +79,19 @@ func (r *Reader) Take() *messages.TurnSamples {
 	return batch
 }
 
+// Filling reports whether enough samples wait that the reader should take them soon.
+func (r *Reader) Filling() bool { return r.bytes.Load() >= queueBytes/16 }
+
 func (r *Reader) full() bool { return r.bytes.Load() >= queueBytes }
 
 // chooses decides by a turn's seed. The seeds of a batch are consecutive, so a multiplication scatters them.
 func (r *Reader) chooses(m *Method, seed uint64) bool {
 	const goldenRatio = 0x9e3779b97f4a7c15
-	return float64(seed*goldenRatio) <= r.share*math.MaxUint64 || r.quotas[m.number].turns.Add(1) <= firstTurns
+	if float64(seed*goldenRatio) <= r.share*math.MaxUint64 {
+		return true
+	}
+	turns := &r.quotas[m.number].turns
+	return turns.Load() < firstTurns && turns.Add(1) <= firstTurns // most turns only read, so cores share the cache line
 }
 
 func (r *Reader) add(m *Method, sample []byte) {

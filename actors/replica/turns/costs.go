@@ -47,11 +47,15 @@ func (c *Costs) activated(kind string, s *Start, began int64) int64 {
 }
 
 func (c *Costs) ran(m *actors.Method, began int64) int64 {
-	if c == nil || c.methods[m] == nil {
+	if c == nil {
+		return began
+	}
+	cost := c.methods[m]
+	if cost == nil {
 		return began
 	}
 	now := c.clock()
-	c.methods[m].add(now - began)
+	cost.add(now - began)
 	return now
 }
 

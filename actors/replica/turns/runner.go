@@ -93,6 +93,7 @@ func (r *Runner) Run(b *Batch) {
 			rec.deliver(t)
 			began = r.Costs.now()
 		}
+		rec.release()
 		if t.Panic != nil {
 			r.live = nil
 			return

@@ -2,6 +2,7 @@ package turns
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -23,6 +24,9 @@ type recording struct {
 	forLog   bool
 }
 
+// recordings saves an allocation for each turn while a reader waits for failures.
+var recordings = sync.Pool{New: func() any { return &recording{} }}
+
 // recordingOf returns nil if nobody wants a turn.
 func (r *Runner) recordingOf(t *Turn, seed uint64) *recording {
 	if t.Method == nil || t.Fired.GetGiveUp() {
@@ -37,7 +41,20 @@ func (r *Runner) recordingOf(t *Turn, seed uint64) *recording {
 	if !audience.Open && !forLog {
 		return nil
 	}
-	return &recording{library.Recording{Chosen: audience.Chosen || forLog, BytesLeft: turnwatch.SampleBytesMax}, audience, forLog}
+	rec := recordings.Get().(*recording)
+	rec.Chosen = audience.Chosen || forLog
+	rec.BytesLeft = turnwatch.SampleBytesMax
+	rec.audience = audience
+	rec.forLog = forLog
+	return rec
+}
+
+// release ends the use of a recording, which may be nil.
+func (rec *recording) release() {
+	if rec != nil {
+		*rec = recording{}
+		recordings.Put(rec)
+	}
 }
 
 // deliver passes on the sample of a turn that has ended.

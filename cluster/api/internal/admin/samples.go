@@ -20,8 +20,14 @@ import (
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
 
-// A reader gets the waiting samples at each sampleTick. Once per samplePeriod, it gets a message even without samples.
-const sampleTick, samplePeriod = 50 * time.Millisecond, time.Second
+const (
+	// sampleTick is the least time between two messages to a reader.
+	sampleTick = 50 * time.Millisecond
+	// sampleDelay is the time between messages with few samples. Waking the reader costs more than such a message's turns.
+	sampleDelay = 200 * time.Millisecond
+	// Once per samplePeriod, a reader gets a message even without samples.
+	samplePeriod = time.Second
+)
 
 // Samples streams turns to rehearsals.
 type Samples struct {
@@ -87,8 +93,12 @@ func (s *Samples) stream(ctx context.Context, out *streams.SSE, reader *turnwatc
 			s.Watches.ReportEnd(ctx, out)
 			return
 		}
+		periodOver := time.Since(periodStart) >= samplePeriod
+		if !periodOver && time.Since(sent) < sampleDelay && !reader.Filling() {
+			continue
+		}
 		batch := reader.Take()
-		if time.Since(periodStart) >= samplePeriod {
+		if periodOver {
 			periodStart = time.Now()
 			reader.NextPeriod()
 		} else if proto.Size(batch) == 0 {
