@@ -36,6 +36,7 @@ func actionEvent(a *access.Entry) apitypes.TimelineEvent {
 func repairEvents(reports []*Report, withClients bool) (events []apitypes.TimelineEvent) {
 	first := map[string]*access.Entry{}
 	written := map[string]int{}
+	failed := map[string]int{}
 	for _, report := range reports {
 		for i := range report.Actions {
 			a := &report.Actions[i]
@@ -47,6 +48,8 @@ func repairEvents(reports []*Report, withClients bool) (events []apitypes.Timeli
 			}
 			if a.Result == access.ResultOK {
 				written[a.Repair] += a.Actors
+			} else {
+				failed[a.Repair] += a.Actors
 			}
 		}
 	}
@@ -54,6 +57,9 @@ func repairEvents(reports []*Report, withClients bool) (events []apitypes.Timeli
 		text := fmt.Sprintf("repair %s sent %s to actors", id, english.Count(written[id], "change"))
 		if withClients {
 			text += ", for " + clientOf(a)
+		}
+		if failed[id] > 0 {
+			text += "; " + english.Count(failed[id], "attempt") + " failed"
 		}
 		events = append(events, apitypes.TimelineEvent{Time: a.Time, Type: "admin", Level: apitypes.LevelWarning, Repair: id, Text: text})
 	}

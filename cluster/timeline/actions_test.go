@@ -18,3 +18,14 @@ func TestARepairIsOneEvent(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestARepairShowsItsFailures(t *testing.T) {
+	node := &Report{Actions: []access.Entry{
+		{Repair: "r1", Actors: 7, Result: access.ResultOK},
+		{Repair: "r1", Actors: 2, Result: access.ResultFailed},
+	}}
+	const want = "repair r1 sent 7 changes to actors; 2 attempts failed"
+	if got := repairEvents([]*Report{node}, false); len(got) != 1 || got[0].Text != want {
+		t.Errorf("got %+v, want %q", got, want)
+	}
+}
