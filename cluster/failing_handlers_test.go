@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -90,6 +91,12 @@ func TestPanickingRequestIsQuarantined(t *testing.T) {
 	failing := failingActor(t, n, "faulty/a")
 	if failing.Panics != 3 || failing.Quarantined != 1 || !strings.Contains(failing.Reason, "bad input") {
 		t.Errorf("status has %+v", failing)
+	}
+	metrics := httpText(t, http.MethodGet, n, "/metrics")
+	for _, want := range []string{`method="Panic",outcome="panicked"} 3`, `method="Panic",outcome="failed"} 2`} {
+		if !strings.Contains(metrics, want) {
+			t.Errorf("the metrics lack %s", want)
+		}
 	}
 }
 
