@@ -78,7 +78,7 @@ test("a wrong bonus in 2 of 40 wallets is found, traced to its release, and undo
 
   const { page, errors } = await open(browser, nodes.url(0));
   await page.getByRole("figure", { name: /^Calls per second.*deploy of v1\.5\.0 .*deploy of v1\.5\.1/ }).waitFor();
-  await page.locator(".events").first().getByText(/^repair \S+ sent \d changes to actors$/).waitFor();
+  await page.locator(".events").first().getByText(/^repair \S+ sent 4 changes to actors/).waitFor();
   await page.locator(".events").first().getByText(/^n\d runs release v1\.5\.1 instead of/).first().waitFor();
   await review(page, "after-repair");
   await page.goto(`${nodes.url(0)}/actors/wallet/gold0`);
