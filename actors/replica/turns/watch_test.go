@@ -170,8 +170,9 @@ func TestHiddenMethodFailsOnlyClients(t *testing.T) {
 func TestNewDeletionOfASubscriberIsADifference(t *testing.T) {
 	list, _, _ := sayAll(t, 1, "one")
 	counts, _ := proto.Marshal(&messages.RelationCounts{Own: 1})
+	entry := &messages.BucketWrite{Bucket: protocol.CountsBucket, Key: []byte(protocol.CountsKey), Value: counts}
 	known := list[0].GetBuckets()
-	known.Entries = append(known.Entries, &messages.BucketWrite{Bucket: protocol.CountsBucket, Key: []byte(protocol.CountsKey), Value: counts})
+	known.Entries = append(known.Entries, entry)
 	c := compare(list[0], diary(func(tx wordTx) error {
 		tx.Delete()
 		return nil
