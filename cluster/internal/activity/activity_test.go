@@ -1,9 +1,14 @@
 package activity
 
 import (
+	"context"
+	"encoding/json"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -54,6 +59,29 @@ func TestLastDaySurvivesADeployInFixedSpace(t *testing.T) {
 		if l.CallsPerSec != 5 || l.P50Millis != 5 {
 			t.Fatalf("got %+v, want 5 calls per second of 5 ms", l)
 		}
+	}
+}
+
+func TestJoinDuringACanaryIsNoDeploy(t *testing.T) {
+	dir := t.TempDir()
+	startProcess(dir, "v1", noon).Own.save()
+	canary := startProcess(dir, "v2", noon.Add(time.Hour))
+	joined := map[string]*process{
+		"old": startProcess("", "v1", noon.Add(2*time.Hour)),
+		"new": startProcess("", "v3", noon.Add(3*time.Hour)),
+	}
+	canary.Others = func() []*messages.Member { return []*messages.Member{{ApiAddress: "old"}, {ApiAddress: "new"}} }
+	canary.Get = func(ctx context.Context, address, path string, into any) error {
+		w := httptest.NewRecorder()
+		joined[address].Routes()["GET "+path].ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody))
+		return json.Unmarshal(w.Body.Bytes(), into)
+	}
+	var marks []string
+	for _, d := range canary.load(t.Context(), noon.Add(4*time.Hour)).Deploys {
+		marks = append(marks, d.Release)
+	}
+	if want := []string{"v2", "v3"}; !slices.Equal(marks, want) {
+		t.Errorf("got the deploys %v, want %v", marks, want)
 	}
 }
 

@@ -41,20 +41,14 @@ func (r *Reader) Routes() map[string]http.Handler {
 	add(apitypes.ReleasesPath, func(req *http.Request) (any, error) {
 		return r.releases(req.Context(), req.URL.Query().Get("old"), req.URL.Query().Get("new"))
 	})
-	add(apitypes.LoadPath+ownSuffix, func(*http.Request) (any, error) {
-		own := r.Own.current()
-		return record{Deploys: own.Deploys, Load: own.Load}, nil
-	})
-	add(apitypes.ReleasesPath+ownSuffix, func(*http.Request) (any, error) {
-		own := r.Own.current()
-		return record{Deploys: own.Deploys, Turns: own.Turns}, nil
-	})
+	add(apitypes.LoadPath+ownSuffix, func(*http.Request) (any, error) { return r.Own.loadPart(), nil })
+	add(apitypes.ReleasesPath+ownSuffix, func(*http.Request) (any, error) { return r.Own.turnsPart(), nil })
 	return routes
 }
 
 // each visits the members' parts of a view, one at a time. It returns the members that did not answer.
-func (r *Reader) each(ctx context.Context, path string, visit func(node string, part record)) []string {
-	visit(r.Own.cfg.Node, r.Own.current())
+func (r *Reader) each(ctx context.Context, path string, own record, visit func(node string, part record)) []string {
+	visit(r.Own.cfg.Node, own)
 	missing := []string{}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
@@ -83,15 +77,36 @@ func (r *Reader) each(ctx context.Context, path string, visit func(node string, 
 
 func (r *Reader) load(ctx context.Context, now time.Time) *apitypes.LoadView {
 	var sum timeSeries
-	var deploys []apitypes.Deploy
-	missing := r.each(ctx, apitypes.LoadPath, func(_ string, part record) {
+	var starts []nodeStart
+	missing := r.each(ctx, apitypes.LoadPath, r.Own.loadPart(), func(_ string, part record) {
 		sum = sum.plus(part.Load, now)
-		deploys = append(deploys, part.Deploys...)
+		for i, d := range part.Deploys {
+			starts = append(starts, nodeStart{Deploy: d, joins: i == 0})
+		}
 	})
-	slices.SortFunc(deploys, func(a, b apitypes.Deploy) int { return a.Time.Compare(b.Time) })
-	deploys = slices.CompactFunc(deploys, func(a, b apitypes.Deploy) bool { return a.Release == b.Release })
+	deploys := deploysOf(starts)
 	return &apitypes.LoadView{
 		Loads: sum.loads(deploys[0].Time, now), Missing: missing,
 		Deploys: slices.DeleteFunc(deploys[1:], func(d apitypes.Deploy) bool { return now.Sub(d.Time) > coarseAge }),
 	}
+}
+
+// nodeStart is a node's start with another release. joins is set for its first one.
+type nodeStart struct {
+	apitypes.Deploy
+
+	joins bool
+}
+
+// deploysOf returns the first start of each rollout, oldest first. A node that joins with a known release starts no rollout.
+func deploysOf(starts []nodeStart) (deploys []apitypes.Deploy) {
+	slices.SortFunc(starts, func(a, b nodeStart) int { return a.Time.Compare(b.Time) })
+	known := map[string]bool{}
+	for _, s := range starts {
+		if !s.joins || !known[s.Release] {
+			deploys = append(deploys, s.Deploy)
+		}
+		known[s.Release] = true
+	}
+	return slices.CompactFunc(deploys, func(a, b apitypes.Deploy) bool { return a.Release == b.Release })
 }

@@ -162,22 +162,27 @@ func (r *Recorder) step(start time.Time) bool {
 	return true
 }
 
-// current returns the whole record. Its parts never change.
-func (r *Recorder) current() record {
-	turns := byMethodOf(r.cfg.Turns())
+// loadPart returns the record without the turns. The result never changes.
+func (r *Recorder) loadPart() record {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := r.record
-	all.Turns = maps.Clone(all.Turns)
-	all.Turns[r.cfg.Release] = all.Turns[r.cfg.Release].plus(turns)
-	return all
+	return record{Deploys: r.record.Deploys, Load: r.record.Load}
+}
+
+// turnsPart returns the record with the turns of this process, and without the load. Only Open writes the fields that it reads.
+func (r *Recorder) turnsPart() record {
+	turns := maps.Clone(r.record.Turns)
+	turns[r.cfg.Release] = turns[r.cfg.Release].plus(byMethodOf(r.cfg.Turns()))
+	return record{Deploys: r.record.Deploys, Turns: turns}
 }
 
 func (r *Recorder) save() {
 	if r.cfg.Dir == "" {
 		return
 	}
-	text, err := json.Marshal(r.current())
+	whole := r.turnsPart()
+	whole.Load = r.loadPart().Load
+	text, err := json.Marshal(whole)
 	if err == nil {
 		err = files.Replace(filepath.Join(r.cfg.Dir, fileName), text, 0o600)
 	}

@@ -55,7 +55,7 @@ func (all releaseSums) add(node string, part record) {
 // releases compares two releases. The defaults are the newest one, and the one that it replaced.
 func (r *Reader) releases(ctx context.Context, older, newer string) (*apitypes.ReleasesView, error) {
 	all := releaseSums{}
-	view := &apitypes.ReleasesView{Missing: r.each(ctx, apitypes.ReleasesPath, all.add)}
+	view := &apitypes.ReleasesView{Missing: r.each(ctx, apitypes.ReleasesPath, r.Own.turnsPart(), all.add)}
 	names := slices.SortedFunc(maps.Keys(all), func(a, b string) int { return all[b].Started.Compare(all[a].Started) })
 	for _, name := range []string{older, newer} {
 		if name != "" && all[name] == nil {
