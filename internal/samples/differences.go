@@ -1,6 +1,7 @@
 package samples
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -174,6 +175,20 @@ func (p *Program) request(kind, method string) protoreflect.MessageType {
 		}
 	}
 	return nil
+}
+
+// RequestJSON returns the whole request of a turn; nil if the program cannot decode it.
+func (p *Program) RequestJSON(s *messages.TurnSample) json.RawMessage {
+	t := p.request(s.GetKind(), s.GetMethod())
+	if t == nil {
+		return nil
+	}
+	m := t.New().Interface()
+	if proto.Unmarshal(s.GetPayload(), m) != nil {
+		return nil
+	}
+	text, _ := protojson.Marshal(m) // nil after an error
+	return text
 }
 
 // Request describes the request of a turn in one line.

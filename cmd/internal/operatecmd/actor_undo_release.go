@@ -38,11 +38,9 @@ type releaseFilter struct {
 type releaseCounts struct {
 	// byRelease counts them. An unknown release has the name "".
 	byRelease map[string]int
-	// These count the selected release's turns that would store other data, that would differ only otherwise, and that can't be compared.
-	wrong, otherwise, incomparable int
-	// omissions counts the turns that should have stored data, but stored none. omission describes the first.
-	omissions int
-	omission  string
+	// compared and incomparable count the selected release's turns that did and did not run again.
+	compared, incomparable int
+	mistakes               mistakes
 	// example describes the first incomparable turn.
 	example string
 }
@@ -126,45 +124,46 @@ func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) boo
 		return nil
 	}
 	counts.byRelease = map[string]int{}
+	counts.mistakes = mistakes{}
 	return func(t pointintime.Turn) bool {
-		inTransaction := t.GetDecides() || t.GetLocal() != nil || t.GetCause().GetAtomic() != nil
+		if t.GetErasure() != nil {
+			counts.mistakes.erase(t.Part().Actor)
+		}
 		if t.GetRejection() != nil || !protocol.IsHandler(t.GetMethod()) || !s.inScope(t.Part()) {
 			return false
 		}
-		if t.GetErasure() != nil || (!inTransaction && !protocol.ChangesData(t.Turn)) { // it has nothing to undo
-			r.checkOmission(t, counts)
-			return t.Release == r.name && !r.ifDifferent
+		inTransaction := t.GetDecides() || t.GetLocal() != nil || t.GetCause().GetAtomic() != nil
+		undoable := t.GetErasure() == nil && (inTransaction || protocol.ChangesData(t.Turn))
+		if undoable {
+			counts.byRelease[t.Release]++
 		}
-		counts.byRelease[t.Release]++
-		return t.Release == r.name && (!r.ifDifferent || r.isWrong(t, counts))
+		return t.Release == r.name && (!r.ifDifferent || r.storedOtherData(t, undoable, counts))
 	}
 }
 
-func (r *releaseFilter) isWrong(t pointintime.Turn, counts *releaseCounts) bool {
-	c, err := r.compare(t)
+// storedOtherData runs a turn again, and records its mistake. A turn that is not undoable needs no verdict.
+func (r *releaseFilter) storedOtherData(t pointintime.Turn, undoable bool, counts *releaseCounts) bool {
+	s, c, err := r.compare(t)
+	if err != nil {
+		if undoable {
+			counts.incomparable++
+			counts.example = cmp.Or(counts.example, describeTurn(t)+": "+err.Error())
+		}
+		return false
+	}
+	counts.compared++
+	if len(c.Differences) == 0 {
+		return false
+	}
+	m := otherEffects
 	switch {
-	case err != nil:
-		counts.incomparable++
-		if counts.example == "" {
-			counts.example = describeTurn(t) + ": " + err.Error()
-		}
+	case c.ChangesData() && undoable:
+		m = otherData
 	case c.ChangesData():
-		counts.wrong++
-		return true
-	case len(c.Differences) > 0:
-		counts.otherwise++
+		m = noData
 	}
-	return false
-}
-
-func (r *releaseFilter) checkOmission(t pointintime.Turn, counts *releaseCounts) {
-	if t.Release != r.name || !r.ifDifferent {
-		return
-	}
-	if c, err := r.compare(t); err == nil && c.ChangesData() {
-		counts.omissions++
-		counts.omission = cmp.Or(counts.omission, describeTurn(t))
-	}
+	counts.mistakes.add(m, t, r.program, s, c.Differences)
+	return m == otherData
 }
 
 func describeTurn(t pointintime.Turn) string {
@@ -172,42 +171,45 @@ func describeTurn(t pointintime.Turn) string {
 }
 
 // compare runs a turn again. A failure says nothing about the correct result.
-func (r *releaseFilter) compare(t pointintime.Turn) (c samples.Comparison, err error) {
+func (r *releaseFilter) compare(t pointintime.Turn) (s *messages.TurnSample, c samples.Comparison, err error) {
 	if len(t.GetSample()) == 0 {
-		return c, errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
+		return nil, c, errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
 	}
-	s := &messages.TurnSample{}
+	s = &messages.TurnSample{}
 	if err := proto.Unmarshal(t.GetSample(), s); err != nil {
-		return c, err
+		return nil, c, err
 	}
 	c = r.program.Compare(s)
 	if failure := c.Result.GetFailure(); failure != "" {
-		return c, errors.New("it fails with this program: " + failure)
+		return nil, c, errors.New("it fails with this program: " + failure)
 	}
-	return c, c.Incomparable
+	return s, c, c.Incomparable
 }
 
-// report says what the filter has left out.
-func (r *releaseFilter) report(env *cli.Env, counts *releaseCounts) {
+// report lists the wrong turns, and says what the filter has left out.
+func (r *releaseFilter) report(env *cli.Env, format string, counts *releaseCounts) error {
+	if err := counts.mistakes.print(env, format); err != nil {
+		return err
+	}
 	if n := counts.byRelease[""]; n > 0 {
 		fmt.Fprintf(env.Err, "warning: the archive lacks the release of %s from before feature level 5; select them with --method\n",
 			english.Count(n, "turn"))
 	}
-	if compared := counts.byRelease[r.name] - counts.incomparable; r.ifDifferent && compared > 0 {
-		env.Say("ran %s of release %s again: %d would store other data", english.Count(compared, "turn"), r.name, counts.wrong)
+	if counts.compared > 0 {
+		env.Say("ran %s of release %s again: %d would store other data",
+			english.Count(counts.compared, "turn"), r.name, counts.mistakes[otherData].count)
 	}
-	if counts.omissions > 0 {
-		fmt.Fprintf(env.Err, "warning: %s stored nothing, unlike this program, such as %s; repeat those commands\n",
-			english.Count(counts.omissions, "turn"), term.Printable(counts.omission))
+	if n := counts.mistakes[noData].count; n > 0 {
+		fmt.Fprintf(env.Err, "warning: %s stored nothing, unlike this program; repeat those commands\n", english.Count(n, "turn"))
 	}
-	if counts.otherwise > 0 {
-		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n",
-			english.Count(counts.otherwise, "turn"))
+	if n := counts.mistakes[otherEffects].count; n > 0 {
+		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n", english.Count(n, "turn"))
 	}
 	if counts.incomparable > 0 {
 		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n",
 			english.Count(counts.incomparable, "turn"), term.Printable(counts.example))
 	}
+	return nil
 }
 
 // incomplete returns an error if wrong turns may remain.
@@ -224,11 +226,12 @@ func (r *releaseFilter) noMatch(counts *releaseCounts, methods []string, scope s
 	if err := counts.incomplete(); err != nil {
 		return err
 	}
-	if counts.omissions > 0 {
+	if len(counts.mistakes) > 0 {
 		return exit.Errorf(exit.NotFound, "the wrong turns of release %s stored nothing to undo", r.name)
 	}
-	if counts.byRelease[r.name] > 0 && r.ifDifferent {
-		return exit.Errorf(exit.NotFound, "this program would store the same data as release %s; is it the fixed program?", r.name)
+	if counts.compared > 0 {
+		return exit.Errorf(exit.NotFound,
+			"this program would store the same data as release %s; check that it has the fix, and that the fix is in this kind", r.name)
 	}
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(counts.byRelease)), func(name string) bool { return name == "" })
 	return exit.Errorf(exit.NotFound, "found no change by %s to %s; releases with such changes: [%s]",

@@ -373,7 +373,9 @@ func (s *turnSelection) checkMatches(f *selectedTurns) error {
 	if s.id.Key != "" {
 		target = term.Printable(s.id.String())
 	}
-	s.byRelease.report(s.env, &f.ofRelease)
+	if err := s.byRelease.report(s.env, s.output.Format, &f.ofRelease); err != nil {
+		return err
+	}
 	switch {
 	case slices.Contains(slices.Collect(maps.Values(f.changed)), true):
 	case s.repair != "":
