@@ -66,7 +66,7 @@ func examplesText(p *term.Page, f Finding) {
 		actor := term.Printable(f.Kind + "/" + e.Key)
 		switch {
 		case e.Turn > 0:
-			p.Data(fmt.Sprintf("    turn %d, %s: %s", e.Turn, actor, term.Printable(e.Request)))
+			p.Data(fmt.Sprintf("    turn %d of %s, %s: %s", e.Turn, term.Printable(e.Release), actor, term.Printable(e.Request)))
 			p.Data("    " + term.Printable(e.Detail))
 		case e.Detail == "":
 			plain = append(plain, actor)

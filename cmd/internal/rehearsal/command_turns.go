@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/samples"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -46,6 +47,7 @@ func (t *turnFlags) addFlags(c *cobra.Command) {
 	cli.RemoteFlags(c, &t.remote, cli.CallTimeout, "time limit of connecting to a node")
 	cli.DisableVariables(f, "live", "share", "limit", "kind", "save", "replay", "turn")
 	c.MarkFlagsMutuallyExclusive("live", "replay")
+	c.MarkFlagsMutuallyExclusive("turn", "kind")
 }
 
 func (t *turnFlags) selected() bool { return t.live || t.replay != "" }
@@ -94,6 +96,9 @@ func (f *flags) rehearseTurns(ctx context.Context, env *cli.Env) error {
 		return err
 	}
 	r := comparer.finish(expected, t.kinds)
+	if t.live {
+		warnOfOwnRelease(env, r.Releases)
+	}
 	if ctx.Err() != nil {
 		r.Incomplete = "the rehearsal was interrupted"
 	}
@@ -104,6 +109,15 @@ func (f *flags) rehearseTurns(ctx context.Context, env *cli.Env) error {
 		return err
 	}
 	return exit.Errorf(exit.Incomplete, "the release may not be safe to deploy: %s", r.Incomplete)
+}
+
+// warnOfOwnRelease warns if the program was compared with itself.
+func warnOfOwnRelease(env *cli.Env, releases []string) {
+	own, _ := env.Getenv(cli.Variable("release"))
+	own = cmp.Or(strings.TrimSpace(own), machine.Release())
+	if slices.Contains(releases, own) {
+		env.Say("warning: this program is release %s, which the cluster already runs; its own turns show no difference", own)
+	}
 }
 
 type turnVisitor = func(*messages.TurnSample) error

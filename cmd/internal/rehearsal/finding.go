@@ -70,9 +70,10 @@ func (f Finding) Fails() bool { return f.Severity == Breaks && !f.Accepted }
 type Example struct {
 	Key    string `json:"key"`
 	Detail string `json:"detail"`
-	// Turn is the number of a sampled turn, and Request its request.
+	// Turn is the number of a sampled turn. Request is its request, and Release ran it in the cluster.
 	Turn    int    `json:"turn,omitempty"`
 	Request string `json:"request,omitempty"`
+	Release string `json:"release,omitempty"`
 }
 
 const (

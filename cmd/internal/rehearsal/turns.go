@@ -66,13 +66,15 @@ type turnComparer struct {
 	findings map[methodField]*Finding
 	// fields counts the findings of each method.
 	fields map[string]int
+	// failedIn has the releases in which turns of each method failed.
+	failedIn map[string][]string
 }
 
 type methodField struct{ method, field string }
 
 func newTurnComparer(program *samples.Program, accept []string) *turnComparer {
 	return &turnComparer{
-		program: program, findings: map[methodField]*Finding{}, fields: map[string]int{},
+		program: program, findings: map[methodField]*Finding{}, fields: map[string]int{}, failedIn: map[string][]string{},
 		report: &turnReport{
 			Verdict: Verdict{Findings: []Finding{}, accept: accept}, Methods: map[string]*turnCounts{}, Unseen: []string{},
 			Releases: []string{}, sampleGaps: sampleGaps{TooLarge: map[string]uint64{}, Unsampled: map[string]string{}},
@@ -90,8 +92,9 @@ func (tc *turnComparer) compare(s *messages.TurnSample, number int) samples.Comp
 	}
 	r.Methods[method].add(c)
 	r.add(c)
-	if !slices.Contains(r.Releases, s.GetRelease()) {
-		r.Releases = append(r.Releases, s.GetRelease())
+	r.Releases = including(r.Releases, s.GetRelease())
+	if c.RecordedFailure != "" {
+		tc.failedIn[method] = including(tc.failedIn[method], s.GetRelease())
 	}
 	for p, detail := range problemsOf(c) {
 		key := methodField{method, p.Subject}
@@ -103,12 +106,22 @@ func (tc *turnComparer) compare(s *messages.TurnSample, number int) samples.Comp
 			p.Check = turnCheck
 			p.Kind = s.GetKind()
 			p.Subject = s.GetMethod() + "/" + key.field
-			example := Example{Key: s.GetKey(), Detail: schema.Clip(detail, detailBytesMax), Turn: number, Request: tc.program.Request(s)}
+			example := Example{
+				Key: s.GetKey(), Detail: schema.Clip(detail, detailBytesMax),
+				Turn: number, Request: tc.program.Request(s), Release: s.GetRelease(),
+			}
 			tc.findings[key] = &Finding{Problem: p, Examples: []Example{example}}
 		}
 		tc.findings[key].Turns++
 	}
 	return c
+}
+
+func including(set []string, name string) []string {
+	if slices.Contains(set, name) {
+		return set
+	}
+	return append(set, name)
 }
 
 // problemsOf maps the problems of a turn to their details. The subjects lack the method.
@@ -144,6 +157,9 @@ func (tc *turnComparer) finish(behaviors []*actors.Behavior, required []string) 
 	r := tc.report
 	for key, f := range tc.findings {
 		f.Of = r.Methods[key.method].Turns
+		if failedIn := tc.failedIn[key.method]; f.AlreadyFailing && len(failedIn) < len(r.Releases) {
+			f.Problem = failingInSome(f.Problem, failedIn)
+		}
 		r.Add(*f)
 	}
 	for name, count := range r.TooLarge {
@@ -169,6 +185,16 @@ func (tc *turnComparer) finish(behaviors []*actors.Behavior, required []string) 
 		r.Incomplete = "some turns are not comparable"
 	}
 	return r
+}
+
+// failingInSome turns a note about failing turns into a doubt. The program may share the fault of a canary, and spread it.
+func failingInSome(p Problem, releases []string) Problem {
+	p.Severity = Incomparable
+	p.AlreadyFailing = false
+	p.Text = "The turns fail with this program and with " + strings.Join(releases, ", ") +
+		". The cluster also runs another release, in which no sampled turn of the method failed."
+	p.Advice = "Replay them with that release, and accept this finding if they fail there too."
+	return p
 }
 
 // unseenMethods returns KIND.* if no method was seen. It omits the runtime's own methods, such as those of all workflows.

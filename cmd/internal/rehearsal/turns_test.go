@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/internal/samples"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func TestGapsOfASampleAreReported(t *testing.T) {
@@ -34,5 +35,35 @@ func TestGapsOfASampleAreReported(t *testing.T) {
 	l.notePartialNodes(20 * time.Second)
 	if got := l.gaps.Unsampled; len(got) != 1 || got["killed"] != "only 5s of 20s were compared" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestFailuresOfACanaryDoNotPass(t *testing.T) {
+	behaviors := []*actors.Behavior{counter.Behavior()}
+	const undecodable = "\xff"
+	failed := func(release string) *messages.TurnSample {
+		return &messages.TurnSample{
+			Kind: "counter", Key: "a", Method: "Add", Payload: []byte(undecodable), Release: release,
+			Result: &messages.TurnResult{Failure: "it failed"},
+		}
+	}
+	query := &messages.TurnSample{Kind: "counter", Key: "a", Method: "Get", Query: true, Release: "v1"}
+	for _, test := range []struct {
+		name   string
+		turns  []*messages.TurnSample
+		passes bool
+	}{
+		{"in the only release", []*messages.TurnSample{query, failed("v1")}, true},
+		{"in both releases", []*messages.TurnSample{failed("v1"), failed("v2")}, true},
+		{"only in the canary", []*messages.TurnSample{query, failed("v2")}, false},
+	} {
+		comparer := newTurnComparer(samples.NewProgram(behaviors), nil)
+		for i, s := range test.turns {
+			comparer.compare(s, i+1)
+		}
+		r := comparer.finish(behaviors, nil)
+		if len(r.Findings) != 1 || r.Findings[0].ID != "turn/counter/Add/failing" || (r.Incomplete == "") != test.passes {
+			t.Errorf("%s: got %+v", test.name, r)
+		}
 	}
 }
