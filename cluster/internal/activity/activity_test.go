@@ -3,13 +3,17 @@ package activity
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -39,6 +43,24 @@ func startProcess(dir, release string, now time.Time) *process {
 	return p
 }
 
+// meet makes other processes members. A nil one is down.
+func (p *process) meet(others map[string]*process) {
+	p.Others = func() (members []*messages.Member) {
+		for name := range others {
+			members = append(members, &messages.Member{Name: name, ApiAddress: name})
+		}
+		return members
+	}
+	p.Get = func(ctx context.Context, address, path string, into any) error {
+		if others[address] == nil {
+			return errors.New("it is down")
+		}
+		w := httptest.NewRecorder()
+		others[address].Routes()["GET "+path].ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody))
+		return json.Unmarshal(w.Body.Bytes(), into)
+	}
+}
+
 func TestLastDaySurvivesADeployInFixedSpace(t *testing.T) {
 	dir := t.TempDir()
 	p := startProcess(dir, "v1", noon)
@@ -66,16 +88,10 @@ func TestJoinDuringACanaryIsNoDeploy(t *testing.T) {
 	dir := t.TempDir()
 	startProcess(dir, "v1", noon).Own.save()
 	canary := startProcess(dir, "v2", noon.Add(time.Hour))
-	joined := map[string]*process{
-		"old": startProcess("", "v1", noon.Add(2*time.Hour)),
-		"new": startProcess("", "v3", noon.Add(3*time.Hour)),
-	}
-	canary.Others = func() []*messages.Member { return []*messages.Member{{ApiAddress: "old"}, {ApiAddress: "new"}} }
-	canary.Get = func(ctx context.Context, address, path string, into any) error {
-		w := httptest.NewRecorder()
-		joined[address].Routes()["GET "+path].ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody))
-		return json.Unmarshal(w.Body.Bytes(), into)
-	}
+	canary.meet(map[string]*process{
+		"n2": startProcess("", "v1", noon.Add(2*time.Hour)),
+		"n3": startProcess("", "v3", noon.Add(3*time.Hour)),
+	})
 	var marks []string
 	for _, d := range canary.load(t.Context(), noon.Add(4*time.Hour)).Deploys {
 		marks = append(marks, d.Release)
@@ -109,6 +125,38 @@ func TestReleasesAreComparedAfterARollback(t *testing.T) {
 	if _, err := p.releases(t.Context(), "", "V2"); err == nil {
 		t.Error("an unknown release is no error")
 	}
+}
+
+func TestSecondCanaryIsComparedWithTheStableRelease(t *testing.T) {
+	dir := t.TempDir()
+	var canary *process
+	for i, release := range []string{"v1", "v2", "v3"} {
+		canary = startProcess(dir, release, noon.Add(time.Duration(i)*time.Hour))
+		canary.Own.save()
+	}
+	canary.meet(map[string]*process{"n2": startProcess("", "v1", noon), "n3": nil})
+	if view, err := canary.releases(t.Context(), "", ""); err != nil || view.Old != "v1" || view.New != "v3" {
+		t.Errorf("got %+v, %v; want v1 and v3", view, err)
+	}
+	if _, err := canary.releases(t.Context(), "", "v4"); !strings.Contains(fmt.Sprint(err), "n3 did not answer") {
+		t.Errorf("got %v, want the node that may know the release", err)
+	}
+}
+
+func TestFailuresSurviveAKill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		p := startProcess(dir, "v1", time.Now())
+		go p.Own.Run(t.Context())
+		synctest.Wait()
+		p.failed = 3
+		time.Sleep(fineStep)
+		synctest.Wait()
+		view, err := startProcess(dir, "v2", time.Now()).releases(t.Context(), "", "")
+		if err != nil || len(view.Methods) != 1 || view.Methods[0].Old.Failed != 3 {
+			t.Errorf("got %+v, %v; want 3 failed turns", view, err)
+		}
+	})
 }
 
 func TestAlertsLastAsLongAsTheirProblems(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 
 const (
 	fileName = "activity.json"
-	// savePeriod is how much a crash can lose.
+	// savePeriod is how much a crash can lose. Failed turns are saved with their step, because a bad release often ends with a kill.
 	savePeriod = time.Minute
 	// releasesMax and deploysMax limit a node's record.
 	releasesMax, deploysMax = 10, 100
@@ -136,8 +136,9 @@ func (r *Recorder) Run(ctx context.Context) {
 	for stopping := false; !stopping; {
 		start := time.Now().Truncate(fineStep)
 		stopping = sched.Sleep(ctx, time.Until(start.Add(fineStep))) != nil
-		changed = r.step(start) || changed
-		if changed && (stopping || time.Since(saved) >= savePeriod) {
+		active, failed := r.step(start)
+		changed = changed || active
+		if changed && (stopping || failed || time.Since(saved) >= savePeriod) {
 			r.save()
 			saved = time.Now()
 			changed = false
@@ -145,8 +146,8 @@ func (r *Recorder) Run(ctx context.Context) {
 	}
 }
 
-// step records what has happened in the step with this start, and reports whether anything has.
-func (r *Recorder) step(start time.Time) bool {
+// step records what has happened in the step with this start, and reports whether anything has, and whether turns have failed.
+func (r *Recorder) step(start time.Time) (active, failed bool) {
 	calls := byMethodOf(r.cfg.Calls())
 	turns := byMethodOf(r.cfg.Turns())
 	r.mu.Lock()
@@ -156,10 +157,11 @@ func (r *Recorder) step(start time.Time) bool {
 	r.calls, r.turns = calls, turns
 	r.problems = r.problems.next(newCalls, newTurns)
 	if len(newCalls)+len(newTurns) == 0 {
-		return false
+		return false, false
 	}
-	r.record.Load = r.record.Load.plus(seriesOf(start, newCalls.sum(), newTurns.sum().Failed), start)
-	return true
+	failures := newTurns.sum().Failed
+	r.record.Load = r.record.Load.plus(seriesOf(start, newCalls.sum(), failures), start)
+	return true, failures > 0
 }
 
 // loadPart returns the record without the turns. The result never changes.

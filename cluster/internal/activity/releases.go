@@ -12,15 +12,17 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
+
+// nodesShown limits the nodes in an error.
+const nodesShown = 4
 
 // release is the sum of the nodes' records of a release.
 type release struct {
 	apitypes.ReleaseView
 
 	turns byMethod
-	// previous is the release that it first replaced.
-	previous string
 }
 
 // releaseSums is indexed by name.
@@ -40,9 +42,6 @@ func (all releaseSums) add(node string, part record) {
 		}
 		if r.Started.IsZero() || d.Time.Before(r.Started) {
 			r.Started = d.Time
-			if i > 0 {
-				r.previous = part.Deploys[i-1].Release
-			}
 		}
 		if i == len(part.Deploys)-1 {
 			r.Nodes = append(r.Nodes, node)
@@ -52,14 +51,22 @@ func (all releaseSums) add(node string, part record) {
 	}
 }
 
-// releases compares two releases. The defaults are the newest one, and the one that it replaced.
+// releases compares two releases. The defaults are the newest one, and its baseline.
 func (r *Reader) releases(ctx context.Context, older, newer string) (*apitypes.ReleasesView, error) {
 	all := releaseSums{}
-	view := &apitypes.ReleasesView{Missing: r.each(ctx, apitypes.ReleasesPath, r.Own.turnsPart(), all.add)}
+	var histories [][]apitypes.Deploy
+	missing := r.each(ctx, apitypes.ReleasesPath, r.Own.turnsPart(), func(node string, part record) {
+		all.add(node, part)
+		histories = append(histories, part.Deploys)
+	})
+	view := &apitypes.ReleasesView{Missing: missing}
 	names := slices.SortedFunc(maps.Keys(all), func(a, b string) int { return all[b].Started.Compare(all[a].Started) })
 	for _, name := range []string{older, newer} {
 		if name != "" && all[name] == nil {
 			text := fmt.Sprintf("the nodes have no record of the release %.80q, only of %s", name, strings.Join(names, ", "))
+			if len(missing) > 0 {
+				text += "; " + english.List(missing, nodesShown) + " did not answer"
+			}
 			return nil, &actors.Error{Code: actors.CodeNotFound, Message: text}
 		}
 	}
@@ -67,12 +74,30 @@ func (r *Reader) releases(ctx context.Context, older, newer string) (*apitypes.R
 		view.Releases = append(view.Releases, all[name].view())
 	}
 	view.New = cmp.Or(newer, names[0])
-	view.Old = cmp.Or(older, all[view.New].previous)
-	if all[view.Old] == nil {
-		view.Old = cmp.Or(names[slices.Index(names, view.New)+1:]...)
-	}
+	view.Old = cmp.Or(older, baseline(names[slices.Index(names, view.New)+1:], histories, all[view.New].Started))
 	view.Methods = compare(cmp.Or(all[view.Old], &release{}).turns, all[view.New].turns)
 	return view, nil
+}
+
+// baseline returns the release that most nodes ran just before a time. A tie goes to the older one, because the newer one was a
+// canary. Without any such node, it returns the first candidate. The candidates are sorted from the newest.
+func baseline(candidates []string, histories [][]apitypes.Deploy, before time.Time) string {
+	nodes := map[string]int{}
+	for _, deploys := range histories {
+		for _, d := range slices.Backward(deploys) {
+			if d.Time.Before(before) {
+				nodes[d.Release]++
+				break
+			}
+		}
+	}
+	best := cmp.Or(candidates...)
+	for _, name := range candidates {
+		if nodes[name] >= max(nodes[best], 1) {
+			best = name
+		}
+	}
+	return best
 }
 
 func (r *release) view() apitypes.ReleaseView {

@@ -29,7 +29,8 @@ func Releases(env *cli.Env) *cobra.Command {
 		Short: "Compare two releases of the application by method",
 		Long: `Lists the recent releases, and compares the turns of two of them: those of
 calls, sends, timers and task results. NEW is the newest release by default,
-and OLD the one that it replaced. The times are those of the handlers.`,
+and OLD the one that most nodes ran before it. The times are those of the
+handlers.`,
 		Example: "  ringmaster releases\n  ringmaster releases v1.4.0 v1.5.0 -o json\n  ringmaster releases -w",
 		Args:    cli.Between(0, 2, "at most two releases"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -94,7 +95,10 @@ func figureCells(f apitypes.TurnFigures) []string {
 }
 
 func percent(part, all uint64) string {
-	share := 100 * float64(part) / float64(max(all, 1))
+	if all == 0 {
+		return "-"
+	}
+	share := 100 * float64(part) / float64(all)
 	if part > 0 && share < 0.1 {
 		return "<0.1%"
 	}

@@ -118,7 +118,7 @@ export function Releases() {
                 { title: "Started", minor: true, cell: (r) => clock(r.started) },
                 { title: "Nodes", wide: true, cell: (r) => <Text of={r.ended ? `none since ${clock(r.ended)}` : r.nodes.join(", ")} /> },
                 { title: "Turns", number: true, minor: true, cell: (r) => number(r.turns) },
-                { title: "Failed", number: true, cell: (r) => percent(share(r.failed, r)) },
+                { title: "Failed", number: true, cell: (r) => (r.turns ? percent(share(r.failed, r)) : "–") },
               ]}
             />
           </Panel>
