@@ -91,16 +91,40 @@ func (c *Checker) CheckWithin(ops []*Op, timeout time.Duration) (Verdict, error)
 	history := operations(ops)
 	v := Verdict{Actor: actor, Ops: len(history), model: c.model(b, actor)}
 	began := time.Now()
-	result := porcupine.CheckOperationsTimeout(v.model, history, timeout)
+	result := c.search(v.model, history, timeout)
 	c.spent += time.Since(began)
 	v.OK, v.Undecided = result == porcupine.Ok, result == porcupine.Unknown
 	if v.Undecided {
-		c.steps = stepCache{} // the aborted search may still write to the old one
+		c.steps = stepCache{} // a stuck handler may still write to the old one
 	}
 	if result == porcupine.Illegal {
 		_, v.Info = porcupine.CheckOperationsVerbose(v.model, history, c.Timeout)
 	}
 	return v, nil
+}
+
+// search looks for a valid order. After a timeout, porcupine returns while its goroutine is still in a handler. That handler
+// would run beside the caller's next ones, so search waits for it, up to c.Timeout.
+func (c *Checker) search(model porcupine.Model, history []porcupine.Operation, timeout time.Duration) porcupine.CheckResult {
+	busy := make(chan struct{}, 1)
+	step := model.Step
+	model.Step = func(state, input, output any) (bool, any) {
+		select {
+		case busy <- struct{}{}:
+			defer func() { <-busy }()
+			return step(state, input, output)
+		default: // the search is over
+			return false, state
+		}
+	}
+	result := porcupine.CheckOperationsTimeout(model, history, timeout)
+	limit := time.NewTimer(c.Timeout)
+	defer limit.Stop()
+	select {
+	case busy <- struct{}{}:
+	case <-limit.C:
+	}
+	return result
 }
 
 // Stuck returns the operations where the longest valid order ends: its last operation, and the

@@ -3,7 +3,10 @@ package consistency
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -181,4 +184,24 @@ func encode(t *testing.T, m proto.Message) []byte {
 		t.Fatal(err)
 	}
 	return b
+}
+
+// A simulation continues after a search has timed out, and its handlers expect to run one at a time.
+func TestNoHandlerOutlastsItsSearch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var running atomic.Bool
+		slow := actors.Define("counter",
+			actors.On(counter.Add, func(*actors.Tx[*counterpb.Counter], *counterpb.AddRequest) (*counterpb.Count, error) {
+				running.Store(true)
+				defer running.Store(false)
+				time.Sleep(time.Second)
+				return nil, nil
+			}))
+		method, _ := slow.Method("Add")
+		op := &Op{Actor: actors.ActorID{Kind: "counter", Key: "a"}, Method: method, Call: 1, Return: 2, Outcome: Acked}
+		v, err := NewChecker(slow).CheckWithin([]*Op{op}, time.Millisecond)
+		if err != nil || !v.Undecided || running.Load() {
+			t.Errorf("undecided: %v, a handler still runs: %v, error: %v", v.Undecided, running.Load(), err)
+		}
+	})
 }

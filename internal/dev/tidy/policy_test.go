@@ -181,6 +181,8 @@ var exceptions = []exception{
 	{"sleep", "cluster/internal/runner/pacer_test.go", "virtual time: the sleep is the work whose pace is measured"},
 	{"sleep", "cluster/storage/compactions_test.go", "virtual time: nothing may happen in it"},
 	{"sleep", "cluster/transport/serve_test.go", "virtual time: the sleep is the pace of the messages"},
+	{"sleep", "cluster/consistency/checker_test.go", "virtual time: the sleep is a handler that outlasts a time limit"},
+	{"sleep", "cluster/internal/activity/activity_test.go", "virtual time: the recorder runs while the test waits"},
 	{"sleep", "cluster/overview/feed_test.go", "virtual time: the feed runs while the test waits"},
 	{"sleep", "cluster/api/internal/dispatch/admission_test.go", "virtual time: the sleep is the wait of queued calls"},
 	{"sleep", "cluster/api/internal/dispatch/questions_test.go", "virtual time: the sleep is the wait of queued lists"},
