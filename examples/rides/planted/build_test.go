@@ -80,13 +80,21 @@ func generate(t *testing.T, program, name, text string) string {
 
 // build runs 'go build' or 'go test -c' for a package of the example, and returns the program.
 func (v *variant) build(pkg string, command ...string) string {
-	dir := v.t.TempDir()
-	overlay := writeFile(v.t, dir, "overlay.json", string(must(json.Marshal(map[string]any{"Replace": v.replace}))))
-	program := filepath.Join(dir, "rides")
-	if out, code := run(v.t, v.root, "go", append(command, "-overlay", overlay, "-o", program, pkg)...); code != 0 {
-		v.t.Fatal(out)
+	program, err := v.tryBuild(pkg, command...)
+	if err != nil {
+		v.t.Fatal(err)
 	}
 	return program
+}
+
+func (v *variant) tryBuild(pkg string, command ...string) (program string, err error) {
+	dir := v.t.TempDir()
+	overlay := writeFile(v.t, dir, "overlay.json", string(must(json.Marshal(map[string]any{"Replace": v.replace}))))
+	program = filepath.Join(dir, "rides")
+	if out, code := run(v.t, v.root, "go", append(command, "-overlay", overlay, "-o", program, pkg)...); code != 0 {
+		return "", errors.New(out)
+	}
+	return program, nil
 }
 
 // run returns the output and the exit code of a command.
