@@ -147,9 +147,8 @@ func TestFailuresSurviveAKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		p := startProcess(dir, "v1", time.Now())
-		go p.Own.Run(t.Context())
-		synctest.Wait()
 		p.failed = 3
+		go p.Own.Run(t.Context())
 		time.Sleep(fineStep)
 		synctest.Wait()
 		view, err := startProcess(dir, "v2", time.Now()).releases(t.Context(), "", "")
