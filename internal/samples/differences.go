@@ -179,16 +179,7 @@ func (p *Program) request(kind, method string) protoreflect.MessageType {
 
 // RequestJSON returns the whole request of a turn; nil if the program cannot decode it.
 func (p *Program) RequestJSON(s *messages.TurnSample) json.RawMessage {
-	t := p.request(s.GetKind(), s.GetMethod())
-	if t == nil {
-		return nil
-	}
-	m := t.New().Interface()
-	if proto.Unmarshal(s.GetPayload(), m) != nil {
-		return nil
-	}
-	text, _ := protojson.Marshal(m) // nil after an error
-	return text
+	return schema.JSONOf(p.request(s.GetKind(), s.GetMethod()), s.GetPayload())
 }
 
 // Request describes the request of a turn in one line.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -31,6 +32,19 @@ func TextOf(t protoreflect.MessageType, encoded []byte) string {
 		return Text(m)
 	}
 	return "{" + rawText(encoded) + "}"
+}
+
+// JSONOf returns all of an encoded message as JSON; nil if it has no such form.
+func JSONOf(t protoreflect.MessageType, encoded []byte) []byte {
+	m := decode(t, encoded)
+	if m == nil {
+		return nil
+	}
+	text, err := protojson.MarshalOptions{AllowPartial: true}.Marshal(m)
+	if err != nil {
+		return nil
+	}
+	return text
 }
 
 // Clip cuts a text after a number of bytes, and marks the cut.
