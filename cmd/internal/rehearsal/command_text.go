@@ -44,6 +44,8 @@ func findingText(p *term.Page, f Finding) {
 		head = p.Paint(term.Yellow, "accepted")
 	case f.Severity == Incomparable:
 		head = p.Paint(term.Yellow, "NOT COMPARABLE")
+	case f.Severity == Inconclusive:
+		head = p.Paint(term.Yellow, "INCONCLUSIVE")
 	case f.AlreadyFailing:
 		head = p.Paint(term.Yellow, "already failing")
 	}

@@ -15,6 +15,8 @@ const (
 	Breaks Severity = "breaks"
 	// Incomparable is the severity of sampled turns that lack an input of the program.
 	Incomparable Severity = "incomparable"
+	// Inconclusive is the severity of sampled turns that fail in the program, and in only some of the cluster's releases.
+	Inconclusive Severity = "inconclusive"
 	Note         Severity = "note"
 )
 

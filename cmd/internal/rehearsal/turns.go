@@ -183,13 +183,15 @@ func (tc *turnComparer) finish(behaviors []*actors.Behavior, required []string) 
 		r.Incomplete = "a kind of --kind had no turn"
 	case r.count(func(f Finding) bool { return f.Severity == Incomparable && !f.Accepted }) > 0:
 		r.Incomplete = "some turns are not comparable"
+	case r.count(func(f Finding) bool { return f.Severity == Inconclusive && !f.Accepted }) > 0:
+		r.Incomplete = "a method fails in only some of the cluster's releases"
 	}
 	return r
 }
 
 // failingInSome turns a note about failing turns into a doubt. The program may share the fault of a canary, and spread it.
 func failingInSome(p Problem, releases []string) Problem {
-	p.Severity = Incomparable
+	p.Severity = Inconclusive
 	p.AlreadyFailing = false
 	p.Text = "The turns fail with this program and with " + strings.Join(releases, ", ") +
 		". The cluster also runs another release, in which no sampled turn of the method failed."
