@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -23,12 +24,18 @@ import (
 
 var earn = actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("points", "Earn")
 
-// points has a bad release, which doubles 13 points, forgets 7, emits an event for 9, and panics for none.
+// points has a bad release, which doubles 13 points, forgets 7, emits an event for 9, sets a timer for 11, and panics for none or fewer.
 func points(bad bool, options ...actors.Option) *actors.Behavior {
 	return actors.Define("points", append(options,
 		actors.On(earn, func(tx *actors.Tx[*wrapperspb.Int64Value], m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
-			if bad && m.GetValue() == 0 {
-				panic("no points")
+			if bad && m.GetValue() <= 0 {
+				panic(fmt.Sprint("no points: ", m.GetValue()))
+			}
+			if m.GetValue() == 11 {
+				if bad {
+					earn.Schedule(tx, m, actors.In(time.Hour))
+				}
+				return nil, nil
 			}
 			if m.GetValue() == 9 {
 				if bad {
@@ -166,24 +173,32 @@ func TestUndoByRelease(t *testing.T) {
 	s.expect(`call points/right Earn 5`, 0)
 	s.expect(`call points/right Earn 7`, 0)
 	s.expect(`call points/noisy Earn 9`, 0)
+	s.expect(`call points/noisy Earn 11`, 0)
 	s.expect(`call points/secret Earn 13`, 0)
 	s.expect(`actor delete points/early --yes`, 0)
-	deploy("v3", fixed)
+	deploy("v3", points(false, actors.KeepInputs()))
 	s.expect(`call points/new Earn 13`, 0)
+	s.expect(`call points/debtor Earn "-4711"`, 0)
 
-	s.expect("releases v1 v2", 0, `^v3 .* n1 `, `^points.Earn +2 -> 6 `)
+	s.expect("releases v1 v2", 0, `^v3 .* n1 `, `^points.Earn +2 -> 7 `)
 	s.expect("members", 0, ` v3$`)
 	s.await("the event", func() bool { return strings.Contains(s.expect("events", 0), "n1 runs release v3 instead of") })
 	s.expect("actor history points/wrong", 0, `Earn .* v2\n.*Earn .* v2$`)
+	const undoDebt = "actor undo points/debtor --release v3 --if-different"
+	s.expectOf(points(true), undoDebt, 9, "cannot compare 1 turn.*no points: -4711")
 	s.expect(`actor erase points/secret --yes`, 0)
+	s.expect(`actor erase points/debtor --yes`, 0)
+	if said := s.expectOf(points(true), undoDebt, 9, "cannot compare 1 turn.*was erased"); strings.Contains(said, "no points") {
+		t.Errorf("the output has the data of an erased actor:\n%s", said)
+	}
 	s.expectOf(fixed, "actor undo points --release v1 --if-different --yes", 9, "cannot compare 1 turn.*actors.KeepInputs")
 	undo := "actor undo points --until latest --release "
 	s.expect(undo+"V2 --yes", 5, `\[v1, v2, v3\]`)
 	s.expect(undo+"v2 --if-different", 2, "use the fixed program")
-	s.expect(undo+"v2 --dry-run", 0, "points/right", "points/wrong", ": would delete 2, .*; nothing")
+	s.expect(undo+"v2 --dry-run", 0, "points/right", "points/wrong", ": would delete 3, .*; nothing")
 	s.expectOf(points(true), undo+"v2 --if-different --yes", 5, "would store the same data")
 	s.expectOf(fixed, "actor undo points/noisy --until latest --release v2 --if-different", 5,
-		"1 turn would differ only in replies or effects.*stored nothing to undo.*of points/noisy .*had other replies or effects.*events")
+		"2 turns would differ only in replies or effects.*stored no wrong data.*of points/noisy .*had other replies or effects.*events.*timers")
 	listed := s.expectOf(fixed, undo+"v2 --if-different --dry-run -o json", 0,
 		`"points/wrong".*"request":"13","detail":"stored other data","changes":\[{"path":"state.value","before":"31","after":"18"}.*`+
 			`"points/right".*"request":"7","detail":"stored nothing"`)

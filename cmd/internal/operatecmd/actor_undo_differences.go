@@ -48,9 +48,11 @@ type differenceLine struct {
 
 // mistakeList has the turns with one mistake.
 type mistakeList struct {
-	// count includes the turns that did not fit.
-	count, bytes int
-	lines        []differenceLine
+	// count includes the turns of erased actors, and those that did not fit, which omitted counts.
+	count, omitted, bytes int
+	lines                 []differenceLine
+	// listed has the actors of the lines.
+	listed map[string]bool
 }
 
 // mistakes has the turns that the fixed program would run differently.
@@ -58,8 +60,13 @@ type mistakes map[mistake]mistakeList
 
 func (all mistakes) add(m mistake, t pointintime.Turn, program *samples.Program, s *messages.TurnSample, differences schema.Differences) {
 	list := all[m]
+	if list.count == 0 {
+		list.listed = map[string]bool{}
+	}
 	list.count++
-	if list.bytes < differenceBytesMax {
+	if list.bytes >= differenceBytesMax {
+		list.omitted++
+	} else {
 		line := differenceLine{
 			Type: "difference", Actor: t.Part().Actor.String(), Method: t.GetMethod(), Time: t.Time.UTC(),
 			Request: program.RequestJSON(s), Detail: m,
@@ -76,6 +83,7 @@ func (all mistakes) add(m mistake, t pointintime.Turn, program *samples.Program,
 		line.text = strings.Join(text, "\n  ")
 		list.bytes += len(line.Request) + len(line.text) + partBytes
 		list.lines = append(list.lines, line)
+		list.listed[line.Actor] = true
 	}
 	all[m] = list
 }
@@ -84,6 +92,10 @@ func (all mistakes) add(m mistake, t pointintime.Turn, program *samples.Program,
 func (all mistakes) erase(id actors.ActorID) {
 	actor := id.String()
 	for m, list := range all {
+		if !list.listed[actor] {
+			continue
+		}
+		delete(list.listed, actor)
 		list.lines = slices.DeleteFunc(list.lines, func(line differenceLine) bool { return line.Actor == actor })
 		all[m] = list
 	}
@@ -101,10 +113,10 @@ func (all mistakes) print(env *cli.Env, format string) error {
 				return err
 			}
 		}
-		switch left := english.Count(list.count-len(shown), "more turn"); {
+		switch left := english.Count(len(list.lines)-len(shown)+list.omitted, "more turn"); {
 		case len(shown) < len(list.lines):
 			env.Say("%s %s; -o wide lists them", left, m)
-		case list.bytes >= differenceBytesMax:
+		case list.omitted > 0:
 			fmt.Fprintf(env.Err, "warning: %s %s; to list them, shorten the period\n", left, m)
 		}
 	}

@@ -1,7 +1,6 @@
 package operatecmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -40,9 +40,21 @@ type releaseCounts struct {
 	byRelease map[string]int
 	// compared and incomparable count the selected release's turns that did and did not run again.
 	compared, incomparable int
-	mistakes               mistakes
-	// example describes the first incomparable turn.
-	example string
+	// mistakes is nil if the caller needs no list.
+	mistakes mistakes
+	// example is the first incomparable turn, and cause says why.
+	example pointintime.Part
+	cause   error
+}
+
+var errNoInputs = errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
+
+// erase drops the data of an erased actor. A handler's error may quote it.
+func (counts *releaseCounts) erase(id actors.ActorID) {
+	counts.mistakes.erase(id)
+	if counts.example.Actor == id && !errors.Is(counts.cause, errNoInputs) {
+		counts.cause = errors.New("the cause is hidden, because the actor was erased")
+	}
 }
 
 func (r *releaseFilter) addFlags(c *cobra.Command) {
@@ -124,10 +136,9 @@ func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) boo
 		return nil
 	}
 	counts.byRelease = map[string]int{}
-	counts.mistakes = mistakes{}
 	return func(t pointintime.Turn) bool {
 		if t.GetErasure() != nil {
-			counts.mistakes.erase(t.Part().Actor)
+			counts.erase(t.Part().Actor)
 		}
 		if t.GetRejection() != nil || !protocol.IsHandler(t.GetMethod()) || !s.inScope(t.Part()) {
 			return false
@@ -147,7 +158,10 @@ func (r *releaseFilter) storedOtherData(t pointintime.Turn, undoable bool, count
 	if err != nil {
 		if undoable {
 			counts.incomparable++
-			counts.example = cmp.Or(counts.example, describeTurn(t)+": "+err.Error())
+		}
+		if undoable && counts.cause == nil {
+			counts.example = t.Part()
+			counts.cause = err
 		}
 		return false
 	}
@@ -162,18 +176,16 @@ func (r *releaseFilter) storedOtherData(t pointintime.Turn, undoable bool, count
 	case c.ChangesData():
 		m = noData
 	}
-	counts.mistakes.add(m, t, r.program, s, c.Differences)
+	if counts.mistakes != nil {
+		counts.mistakes.add(m, t, r.program, s, c.Differences)
+	}
 	return m == otherData
-}
-
-func describeTurn(t pointintime.Turn) string {
-	return fmt.Sprintf("%s of %s/%s at %s", t.GetMethod(), t.GetKind(), t.GetKey(), clockText(t.Time))
 }
 
 // compare runs a turn again. A failure says nothing about the correct result.
 func (r *releaseFilter) compare(t pointintime.Turn) (s *messages.TurnSample, c samples.Comparison, err error) {
 	if len(t.GetSample()) == 0 {
-		return nil, c, errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
+		return nil, c, errNoInputs
 	}
 	s = &messages.TurnSample{}
 	if err := proto.Unmarshal(t.GetSample(), s); err != nil {
@@ -206,8 +218,9 @@ func (r *releaseFilter) report(env *cli.Env, format string, counts *releaseCount
 		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n", english.Count(n, "turn"))
 	}
 	if counts.incomparable > 0 {
-		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n",
-			english.Count(counts.incomparable, "turn"), term.Printable(counts.example))
+		t := counts.example
+		example := fmt.Sprintf("%s of %s at %s: %v", t.Method, t.Actor, clockText(t.Time), counts.cause)
+		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n", english.Count(counts.incomparable, "turn"), term.Printable(example))
 	}
 	return nil
 }
@@ -227,7 +240,7 @@ func (r *releaseFilter) noMatch(counts *releaseCounts, methods []string, scope s
 		return err
 	}
 	if len(counts.mistakes) > 0 {
-		return exit.Errorf(exit.NotFound, "the wrong turns of release %s stored nothing to undo", r.name)
+		return exit.Errorf(exit.NotFound, "found nothing to undo: the wrong turns of release %s stored no wrong data", r.name)
 	}
 	if counts.compared > 0 {
 		return exit.Errorf(exit.NotFound,

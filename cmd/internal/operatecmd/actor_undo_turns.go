@@ -235,7 +235,8 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 			clockText(earliest), s.repair)
 	case s.since.Time.Before(earliest):
 		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on; to undo the turns from then on, pass --since %s\n"+
-			"  for a period before a gap, pass --until, and name a backup from before the gap with --from",
+			"  for a period before a gap, pass --until, and name a backup from before the gap with --from\n"+
+			"  a restore starts a new cluster, which cannot undo the turns of the earlier one",
 			clockText(earliest), cli.ExactTime(earliest))
 	case s.since.Time.After(latest):
 		return exit.Errorf(exit.Unavailable, "the archive ends at %s, before the period; see 'ringmaster backup schedule show'",
@@ -249,6 +250,7 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 
 // replay fills f.
 func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive, f *selectedTurns) error {
+	f.ofRelease.mistakes = mistakes{}
 	state, err := s.replayWith(ctx, archive, pointintime.Config{
 		Only: s.id, Transactions: func(tx *pointintime.Transaction) { s.takeTransaction(f, tx) },
 		Mark: s.marker(&f.ofRelease),
