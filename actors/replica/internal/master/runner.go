@@ -47,6 +47,8 @@ type runner struct {
 	verdicts     *verdicts
 	// readLocked lists the actors that have had a read lock since the last tick.
 	readLocked []*activation
+	// longQueues lists the actors that have had more queued turns than a batch takes, since the last tick.
+	longQueues []*activation
 
 	stateReads stateReads
 	// behindTasks are the actors whose turns wait until the tasks of their partitions are loaded.
@@ -109,6 +111,7 @@ const batchTurnsMax = 256
 
 // start sends the queued turns to the activation, if it is free.
 func (rn *runner) start(a *activation) {
+	rn.noteLongQueue(a)
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
 		return
 	}

@@ -15,6 +15,7 @@ import (
 
 // checkSlowActors handles the batches that still run at a tick.
 func (rn *runner) checkSlowActors() {
+	rn.longQueues = slices.DeleteFunc(rn.longQueues, func(a *activation) bool { return !a.hasLongQueue() })
 	asOne := rn.env.Planted("queue-timed-as-one")
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
@@ -67,11 +68,21 @@ func (rn *runner) returnTurns() {
 	}
 }
 
-// queuedAtOthers counts the requests that wait for the other busy actors of a partition.
+func (a *activation) hasLongQueue() bool { return len(a.queue) > batchTurnsMax }
+
+// noteLongQueue is called after an actor's queue may have grown.
+func (rn *runner) noteLongQueue(a *activation) {
+	if a.hasLongQueue() && !slices.Contains(rn.longQueues, a) {
+		rn.longQueues = append(rn.longQueues, a)
+	}
+}
+
+// queuedAtOthers counts the requests that wait for the other busy actors of a partition. It runs for each request over the limit,
+// when thousands of actors may wait for a worker, so it looks only at the long queues.
 func (rn *runner) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
 	n := 0
-	for _, a := range rn.active.pool.Running() {
-		if len(a.queue) > batchTurnsMax && a.pt == pt && a.ID != id {
+	for _, a := range rn.longQueues {
+		if a.running != nil && a.hasLongQueue() && a.pt == pt && a.ID != id {
 			n += len(a.queue)
 		}
 	}
