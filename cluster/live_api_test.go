@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -135,6 +136,7 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 	var evaluations atomic.Int64
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{signBehavior(&evaluations)}
+	cfg.APILimits.WriteTimeout = time.Hour // the slow client reads nothing during all changes
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	url := "http://" + n.Addr() + "/v1/actors/sign/a/Show/live"
