@@ -3,6 +3,7 @@ package configfile
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -127,13 +128,16 @@ func TestProblems(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("name: a\njoin: [b]\n")
 	f.Add("name = 'a'\n[b]\nc.d = {e = 1}")
+	f.Add("\r\r0")
+	f.Add("\u2028\u2028a: b")
+	lineBreak := regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]") // as in YAML 1.1
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, name := range []string{"a.yaml", "a.json", "a.toml"} {
 			settings, problems, err := Parse(name, []byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			lines := strings.Count(text, "\n") + 1
+			lines := len(lineBreak.FindAllString(text, -1)) + 1
 			for _, p := range problems {
 				if p.Line < 0 || p.Line > lines+1 {
 					t.Errorf("%s: problem in line %d of %d: %s", name, p.Line, lines, p.Text)
