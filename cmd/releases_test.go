@@ -198,7 +198,8 @@ func TestUndoByRelease(t *testing.T) {
 	s.expect(undo+"v2 --dry-run", 0, "points/right", "points/wrong", ": would delete 3, .*; nothing")
 	s.expectOf(points(true), undo+"v2 --if-different --yes", 5, "would store the same data")
 	s.expectOf(fixed, "actor undo points/noisy --until latest --release v2 --if-different", 5,
-		"2 turns would differ only in replies or effects.*stored no wrong data.*of points/noisy .*had other replies or effects.*events.*timers")
+		"2 turns would differ only in replies or effects.*stored no wrong data.*"+
+			"of points/noisy .*had other replies or effects.*events.*timers")
 	listed := s.expectOf(fixed, undo+"v2 --if-different --dry-run -o json", 0,
 		`"points/wrong".*"request":"13","detail":"stored other data","changes":\[{"path":"state.value","before":"31","after":"18"}.*`+
 			`"points/right".*"request":"7","detail":"stored nothing"`)

@@ -219,8 +219,8 @@ func (r *releaseFilter) report(env *cli.Env, format string, counts *releaseCount
 	}
 	if counts.incomparable > 0 {
 		t := counts.example
-		example := fmt.Sprintf("%s of %s at %s: %v", t.Method, t.Actor, clockText(t.Time), counts.cause)
-		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n", english.Count(counts.incomparable, "turn"), term.Printable(example))
+		example := term.Printable(fmt.Sprintf("%s of %s at %s: %v", t.Method, t.Actor, clockText(t.Time), counts.cause))
+		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n", english.Count(counts.incomparable, "turn"), example)
 	}
 	return nil
 }
