@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
@@ -20,6 +22,9 @@ import (
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+// errSystemPartitionLost is the refusal of a plan whose only obstacle is the lost system partition.
+var errSystemPartitionLost = errors.New("no replica of the system partition is left")
 
 // recoverCluster runs 'recover plan' and 'recover apply' as an operator in a hurry does: it applies the first plan that
 // is not blocked. If the recovery is optional, a plan without losses ends it.
@@ -32,6 +37,7 @@ func recoverCluster(w *World, optional bool) (*operator.RecoverPlan, error) {
 		o.Addrs = append(o.Addrs, h.Self.GetApiAddress())
 	}
 	var obstacles []string
+	systemLost := false
 	for until := w.Now() + time.Minute; w.Now() < until; w.Sleep(100 * time.Millisecond) {
 		ports.collectReports()
 		plan, err := o.PlanRecovery(context.Background())
@@ -39,12 +45,18 @@ func recoverCluster(w *World, optional bool) (*operator.RecoverPlan, error) {
 			return nil, err
 		}
 		obstacles = plan.Obstacles
+		systemLost = slices.ContainsFunc(plan.Partitions, func(p operator.PartitionRecovery) bool {
+			return p.Partition == ring.SystemPartition && p.Best() == nil
+		})
 		if optional && len(plan.Partitions)+len(plan.Lost) == 0 {
 			return plan, nil
 		}
 		if len(plan.Partitions) > 0 && len(obstacles) == 0 {
 			return o.Recover(context.Background(), plan.Confirm)
 		}
+	}
+	if systemLost && len(obstacles) == 1 {
+		return nil, errSystemPartitionLost
 	}
 	return nil, fmt.Errorf("no plan can be applied: %v", obstacles)
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -287,6 +288,10 @@ func (d *disaster) followTable(newest *messages.Table) {
 
 func (d *disaster) recoverGroups() {
 	plan, err := recoverCluster(d.w, d.skewed)
+	if d.skewed && errors.Is(err, errSystemPartitionLost) {
+		d.partitionLost = true
+		return
+	}
 	if err != nil {
 		d.w.Fail("recover: %v", err)
 		return
