@@ -177,6 +177,24 @@ func TestFailingWorkIsKeptUntilItIsRetried(t *testing.T) {
 	}
 }
 
+func TestRetriesOfAnOperatorDoNotLengthenThePause(t *testing.T) {
+	j := newJobs(t, 1, 1)
+	j.broken["x"] = true
+	began := j.master().env.Tick
+	j.cause("x")
+	j.untilAllFail()
+	for range 12 {
+		if got := j.failing(&messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_RETRY}); got.GetFailed() != 3 {
+			t.Fatalf("a retry before the fix: %v", got)
+		}
+	}
+	j.broken["x"] = false
+	j.ticks(int(j.master().env.Tick-began) + 10)
+	if j.value("x") != 111 {
+		t.Errorf("the value is %d, want 111; backlog %v", j.value("x"), j.backlog())
+	}
+}
+
 func TestDiscardedWorkNeverRuns(t *testing.T) {
 	j := newJobs(t, 1, 1)
 	j.broken["x"] = true

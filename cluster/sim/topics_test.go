@@ -16,7 +16,7 @@ func listenerCommand(kind, name string) actors.Command[deal, purse] {
 	return actors.NewCommand[deal, purse](kind, name)
 }
 
-// listener returns a kind that counts the rumors that it hears. A snail fails or panics if their effect says so.
+// listener returns a kind that counts the rumors that it hears. Until its cure, a snail fails or panics if their effect says so.
 func listener(kind string) *actors.Behavior {
 	hear := actors.NewInternalCommand[deal, purse](kind, "Hear")
 	return actors.Define(kind,
@@ -30,11 +30,16 @@ func listener(kind string) *actors.Behavior {
 			}
 			return tx.State, nil
 		}),
+		actors.On(listenerCommand(kind, "Cure"), func(tx purseTx, _ deal) (purse, error) {
+			tx.State.Balance = 1
+			return nil, nil
+		}),
 		actors.On(hear, func(tx purseTx, m deal) (purse, error) {
-			if kind == "snail" && m.GetEffect() == "fail" {
+			sick := kind == "snail" && tx.State.GetBalance() == 0
+			if sick && m.GetEffect() == "fail" {
 				return nil, errors.New("it fails")
 			}
-			if kind == "snail" && m.GetEffect() == "panic" {
+			if sick && m.GetEffect() == "panic" {
 				panic("it panics")
 			}
 			tx.State.Deals++
@@ -115,6 +120,27 @@ func TestCommandDoesNotWaitForTheLagOfItsActor(t *testing.T) {
 		w.Sleep(4 * time.Second)
 		if heard := tell("snail", nil); heard > 3 {
 			t.Errorf("the command ran after %d messages", heard)
+		}
+	})
+}
+
+// The snail's message is taken back and repeated far more often than its pauses would allow. Then the stream is quiet.
+func TestSubscriberResumesSoonAfterAShortFailure(t *testing.T) {
+	withListeners(t, 4, func(w *World, tell func(string, deal) uint64) {
+		const seconds, perSecond = 10, 10
+		for range seconds {
+			tell("hare", &trialpb.Deal{Amount: perSecond, Effect: "fail"})
+			w.Sleep(time.Second)
+		}
+		w.Sleep(2 * time.Second)
+		c := w.Client()
+		c.Typical()
+		if _, err := listenerCommand("snail", "Cure").Call(c.Context(), c, "a", nil); err != nil {
+			t.Error(err)
+		}
+		w.Sleep(2 * seconds * time.Second)
+		if heard := tell("snail", nil); heard != seconds*perSecond {
+			t.Errorf("the snail has heard %d messages, want %d", heard, seconds*perSecond)
 		}
 	})
 }

@@ -56,6 +56,8 @@ type Record struct {
 	DiscardsBehind bool
 
 	offset uint32
+	// firstTick and lastTick are those of the first and the newest failure.
+	firstTick, lastTick uint64
 	// discard makes the next attempt after a failure end the work without a handler.
 	discard bool
 	waiting []*operation
@@ -67,8 +69,8 @@ const Discarded = "discarded by an operator"
 // idFormat makes the ID of work from its partition and 48 bits of a digest.
 const idFormat = "%d-%012x"
 
-// pauseMax limits the pause between attempts, in ticks: about seven minutes.
-const pauseMax = 8192
+// firstPause and pauseMax limit the pause between attempts, in ticks: from 0.1 s to about seven minutes.
+const firstPause, pauseMax = 2, 8192
 
 // NewRecord returns the record of some work. number distinguishes it from other work of the same
 // name.
@@ -103,12 +105,14 @@ func (r *Record) Reason() string {
 	return r.Work.GetReason()
 }
 
-// Pause is the number of ticks before the next attempt.
+// Pause is the number of ticks before the next attempt. It doubles with each failure, but hardly exceeds the time for which
+// the work has failed: operators and topics cause attempts that don't wait for it.
 func (r *Record) Pause() uint64 {
 	if r.discard {
 		return 1
 	}
-	pause := backoff.Delay[uint64](1, pauseMax, r.Work.GetAttempts())
+	pause := backoff.Delay[uint64](firstPause, pauseMax, r.Work.GetAttempts()-1)
+	pause = min(pause, r.lastTick-r.firstTick+firstPause)
 	if r.Work.GetHold() != 0 {
 		return min(pause, heldPauseMax)
 	}
@@ -142,7 +146,9 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 		}
 		l.byID[r.offset][w.GetId()] = r
 		w.Since = l.env.Cfg.Clock()
+		r.firstTick = l.env.Tick
 	}
+	r.lastTick = l.env.Tick
 	w.Reason = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes)
 	w.NeedsProgram = reply.GetNeedsProgram()
 	w.Hold = reply.GetHold()
