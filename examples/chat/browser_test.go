@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/ringmaster/ringmaster/examples/chat/model"
 	"github.com/ringmaster/ringmaster/examples/chat/web"
@@ -84,13 +83,7 @@ func TestBrowser(t *testing.T) {
 	mux.HandleFunc("/start", func(_ http.ResponseWriter, r *http.Request) { n.Start(arg(r)) })
 	mux.HandleFunc("/ready", func(_ http.ResponseWriter, r *http.Request) { n.AwaitReady(r.Context()) })
 
-	script := exec.CommandContext(t.Context(), "node", "test/browser.js", chromium, page.URL, control.URL, *screenshots)
-	script.Stdout = t.Output()
-	script.Stderr = t.Output()
-	script.WaitDelay = time.Minute
-	if err := script.Run(); err != nil {
-		t.Error(err)
-	}
+	n.RunScript("test/browser.js", chromium, page.URL, control.URL, *screenshots)
 }
 
 func arg(r *http.Request) int {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -19,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/webdemo"
 	"github.com/ringmaster/ringmaster/internal/dev/testnginx"
 	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 var (
@@ -68,16 +71,10 @@ func TestBrowser(t *testing.T) {
 			t.Logf("log of nginx:\n%s", log)
 		}
 	})
-	control := httptest.NewServer(controls(t, n, accessFile, backend.URL))
+	control := httptest.NewServer(controls(t, n, accessFile, token, backend.URL))
 	t.Cleanup(control.Close)
 
-	script := exec.CommandContext(t.Context(), "node", "test/browser.mjs", chromium, proxyURL, control.URL, *screenshots)
-	script.Stdout = t.Output()
-	script.Stderr = t.Output()
-	script.WaitDelay = time.Minute
-	if err := script.Run(); err != nil {
-		t.Error(err)
-	}
+	n.RunScript("test/browser.mjs", chromium, proxyURL, control.URL, *screenshots)
 }
 
 func shortTicketForCleo(user string) ticket.Ticket {
@@ -89,7 +86,7 @@ func shortTicketForCleo(user string) ticket.Ticket {
 }
 
 // controls returns the routes that the script calls.
-func controls(t *testing.T, n *testnodes.Cluster, accessFile, backendURL string) http.Handler {
+func controls(t *testing.T, n *testnodes.Cluster, accessFile, token, backendURL string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/backend", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, backendURL) })
 	mux.HandleFunc("/ready", func(_ http.ResponseWriter, r *http.Request) { n.AwaitReady(r.Context()) })
@@ -101,9 +98,26 @@ func controls(t *testing.T, n *testnodes.Cluster, accessFile, backendURL string)
 		n.Start(node)
 	})
 	mux.HandleFunc("/revoke", func(_ http.ResponseWriter, r *http.Request) {
-		if err := access.RevokeUser(accessFile, r.FormValue("arg")); err != nil {
+		user := r.FormValue("arg")
+		text, err := ticket.Issue(token, ticketFor(user))
+		if err := errors.Join(err, access.RevokeUser(accessFile, user)); err != nil {
 			t.Error(err)
+		}
+		for _, url := range n.URLs { // each node notices the change at its own time
+			for !refuses(r.Context(), url, text) && sched.Sleep(r.Context(), 50*time.Millisecond) == nil {
+			}
 		}
 	})
 	return mux
+}
+
+// refuses reports whether a node calls a ticket invalid.
+func refuses(ctx context.Context, nodeURL, text string) bool {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/v1/actors/board/plan/Who", http.NoBody)
+	if err != nil {
+		return false
+	}
+	request.Header.Set("Authorization", "Bearer "+text)
+	response, err := http.DefaultClient.Do(request)
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusUnauthorized
 }

@@ -4,6 +4,7 @@ package testnodes
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -33,6 +34,8 @@ type Cluster struct {
 	mu        sync.Mutex
 	processes [Count]*exec.Cmd
 	logs      [Count]strings.Builder
+	// scriptErrors is what the program of RunScript wrote to its standard error.
+	scriptErrors strings.Builder
 }
 
 // New claims the ports of a cluster, and starts nothing. command returns the program of a node, with any flags of
@@ -45,6 +48,11 @@ func New(t *testing.T, command func(node int) *exec.Cmd) *Cluster {
 	}
 	t.Cleanup(release)
 	c := &Cluster{t: t, command: command, firstPort: first, dir: t.TempDir()}
+	t.Cleanup(func() { // runs last, so that the long logs don't bury the cause
+		if t.Failed() && c.scriptErrors.Len() > 0 {
+			t.Logf("errors of the script:\n%s", &c.scriptErrors)
+		}
+	})
 	for i := range Count {
 		c.Addrs = append(c.Addrs, c.addr(i))
 		c.URLs = append(c.URLs, "http://"+c.addr(i))
@@ -117,6 +125,18 @@ func (c *Cluster) AwaitReady(ctx context.Context) {
 	for _, url := range c.URLs {
 		for !Answers(ctx, url+"/readyz") && sched.Sleep(ctx, 50*time.Millisecond) == nil {
 		}
+	}
+}
+
+// RunScript runs a client in Node.js, and fails the test if the client fails. A test calls it once.
+func (c *Cluster) RunScript(args ...string) {
+	c.t.Helper()
+	script := exec.CommandContext(c.t.Context(), "node", args...)
+	script.Stdout = c.t.Output()
+	script.Stderr = io.MultiWriter(c.t.Output(), &c.scriptErrors)
+	script.WaitDelay = time.Minute
+	if err := script.Run(); err != nil {
+		c.t.Error(err)
 	}
 }
 
