@@ -113,11 +113,11 @@ func (all mistakes) print(env *cli.Env, format string) error {
 				return err
 			}
 		}
-		switch left := english.Count(len(list.lines)-len(shown)+list.omitted, "more turn"); {
-		case len(shown) < len(list.lines):
-			env.Say("%s %s; -o wide lists them", left, m)
-		case list.omitted > 0:
-			fmt.Fprintf(env.Err, "warning: %s %s; to list them, shorten the period\n", left, m)
+		if n := len(list.lines) - len(shown); n > 0 {
+			env.Say("%s %s; -o wide lists them", english.Count(n, "more turn"), m)
+		}
+		if list.omitted > 0 {
+			fmt.Fprintf(env.Err, "warning: %s %s; to list them, shorten the period\n", english.Count(list.omitted, "more turn"), m)
 		}
 	}
 	return nil

@@ -236,7 +236,7 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 	case s.since.Time.Before(earliest):
 		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on; to undo the turns from then on, pass --since %s\n"+
 			"  for a period before a gap, pass --until, and name a backup from before the gap with --from\n"+
-			"  a restore starts a new cluster, which cannot undo the turns of the earlier one",
+			"  if this cluster comes from a restore, it cannot undo the turns of the earlier cluster",
 			clockText(earliest), cli.ExactTime(earliest))
 	case s.since.Time.After(latest):
 		return exit.Errorf(exit.Unavailable, "the archive ends at %s, before the period; see 'ringmaster backup schedule show'",
