@@ -138,8 +138,8 @@ func TestEverythingIsReached(t *testing.T) {
 			if !r.OK() {
 				t.Errorf("%s", r)
 			}
-			if left := len(sum.missing()); left < before {
-				t.Logf("run %d, seed %d: %d still to be reached", sum.runs, seed, left)
+			if left := sum.missing(); len(left) < before {
+				t.Logf("run %d, seed %d: %d still to be reached, such as %q", sum.runs, seed, len(left), left[:min(len(left), 10)])
 			}
 		}
 	}
