@@ -31,6 +31,8 @@ type view struct {
 type mastership struct {
 	node string
 	term uint64
+	// confirmed is set once the master has announced what this node already knew.
+	confirmed bool
 }
 
 func newView(nodeID string) *view {

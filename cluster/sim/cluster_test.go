@@ -116,6 +116,36 @@ func TestTraceOfSeed(t *testing.T) {
 	t.Log(Run(swarm(testFlags.Seed), nil))
 }
 
+// The other nodes send their waiting calls to the new master while it still loads.
+func TestCallsResumeRightAfterATransfer(t *testing.T) {
+	for _, seed := range seeds(t, 12) {
+		Test(t, Config{Seed: seed, Behaviors: both(), Partitions: 1, brief: true}, func(w *World) {
+			w.Sleep(5 * time.Second)
+			old := w.MasterOf(1)
+			until := w.Now() + 600*time.Millisecond
+			for i := range 12 {
+				w.Go(func(c *Client) {
+					c.Typical()
+					c.Only((old + 1 + i%2) % 3)
+					for began := w.Now(); began < until; began = w.Now() {
+						_, err := counter.Add.Call(c.Context(), c, fmt.Sprint(i), &counterpb.AddRequest{Delta: 1})
+						if took := w.Now() - began; err != nil || took > 100*time.Millisecond {
+							w.Fail("a call took %v: %v", took, err)
+						}
+						c.Sleep(5 * time.Millisecond)
+					}
+				})
+			}
+			w.Sleep(50 * time.Millisecond)
+			w.Retire(old)
+			w.Sleep(time.Second)
+			if w.MasterOf(1) == old {
+				w.Fail("the mastership has not moved")
+			}
+		})
+	}
+}
+
 // Every counter has at least the acknowledged additions, and at most those and the ones of
 // unknown outcome.
 func TestExactlyOnce(t *testing.T) {
