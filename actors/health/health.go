@@ -52,10 +52,11 @@ func Judge(in *Input) *messages.ClusterHealth {
 	takes := as.receivers()
 	lost := ring.Lost(in.Table)
 	for _, a := range in.Table.GetAssignments() {
-		p := as.partition(a, masters[a.GetPartition()], wanted)
+		master := masters[a.GetPartition()]
+		p := as.partition(a, master, wanted)
 		v.CanLose = min(v.CanLose, p.GetCanLose())
 		// No member waits for a replica of a lost partition: there is nothing to copy.
-		if p.GetCurrent() < p.GetWanted() && !slices.Contains(lost, a.GetPartition()) {
+		if awaitsReplica(p, master.Report) && !slices.Contains(lost, a.GetPartition()) {
 			as.countExpected(a, takes)
 		}
 		if p.GetCurrent() != p.GetWanted() || p.GetMaster() == "" || len(p.GetLacking()) > 0 || p.GetBlocked() != "" {
@@ -240,6 +241,13 @@ func (as *assessment) countMissing(a *messages.Assignment, voters, current []uin
 			h.Missing++
 		}
 	}
+}
+
+// awaitsReplica reports whether a partition lacks a replica. A new voter replaces a lost one only when the joint configuration
+// ends. Until then, the group also needs a majority of its old voters.
+func awaitsReplica(p *messages.PartitionHealth, master *messages.ReplicaReport) bool {
+	fullTolerance := (int32(p.GetWanted()) - 1) / 2
+	return p.GetCurrent() < p.GetWanted() || (len(master.GetOutgoing()) > 0 && p.GetCanLose() < fullTolerance)
 }
 
 // countExpected records which members will receive a replica that a partition lacks: the

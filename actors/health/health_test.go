@@ -120,7 +120,13 @@ func TestJudge(t *testing.T) {
 			in.Table.Assignments[0].Target = replicas(0, "abd")
 			master(in, 0, "abd", "abc", "abd")
 			return in
-		}, "lose 0;; "},
+		}, "lose 0;; d missing 0 expected 1"},
+		{"a replica replaces a healthy one", func() *Input {
+			in := cluster("abcd", 3, "abc")
+			in.Table.Assignments[0].Target = replicas(0, "abd")
+			master(in, 0, "abd", "abc", "abcd")
+			return in
+		}, "lose 1;;"},
 		{"two slaves cannot reach each other: without the master none is elected", func() *Input {
 			in := cluster("abc", 3, "abc")
 			in.Reports["b"].Unreachable = []string{"c"}

@@ -16,7 +16,7 @@ import (
 // volumes. Each node restarts after the previous one is ready. No acknowledged operation is
 // lost, because a node is ready only when it has its replicas.
 func TestRestartWithoutDisks(t *testing.T) {
-	for _, seed := range seeds(t, 2) {
+	for _, seed := range seeds(t, 8) {
 		cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
 		r := Test(t, cfg, func(w *World) {
 			if !w.AwaitReady(0, 10*time.Second) {
