@@ -81,7 +81,6 @@ var probes = []Probe{
 	{"a replica started with entries that were not in the rows", true},
 	{"a replica was listed again just before its removal", false},
 	{"a replica was removed", false},
-	{"a reply was overdue and its request was sent again", false},
 	{"a report was relayed to an owner that its node cannot reach", false},
 	{"a request arrived after its client had the answer", false},
 	{"a request arrived after its fence", false},

@@ -31,6 +31,7 @@ var rare = []struct {
 	{stageFrequentFaults, []string{
 		machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
+	{stageFullDisks, []string{"a write was refused for a full disk"}},
 	{stageGaps, []string{probeGap}},
 	{mirrored, []string{"the backlog of a feed was discarded"}},
 	{stageDamagedFeed, []string{"the change of a damaged state was left to a repair"}},
@@ -189,6 +190,17 @@ func stageTransfers(seed uint64) (Config, func(w *World)) {
 			}
 			w.Sleep(2 * time.Second)
 		}
+	}
+}
+
+// stageFullDisks fills all disks while clients write.
+func stageFullDisks(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Behaviors: both(), brief: true}, func(w *World) {
+		w.Sleep(3 * time.Second)
+		for range 4 {
+			w.Go(steady)
+		}
+		fillDisks(w)
 	}
 }
 
