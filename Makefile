@@ -48,7 +48,7 @@ COMMANDS      ?= 10000
 PLANTS        ?= all
 REACH         ?= 2h
 # The releases. Their API must keep compiling and their data must stay readable.
-RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d
+RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d 909014db
 # upgrade, breaking: the releases to check.
 RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.

@@ -411,7 +411,7 @@ func TestErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
 
 	e.setLevel("n1", nil)
 	e.must(errors.Join(e.Stop(t.Context(), "n1"), e.Restart(t.Context(), "n1")))
-	finalizeLevel5(t, e.Local)
+	finalizeUpgrade(t, e.Local)
 	if e.erase(keys[2]).RejectionsStay {
 		t.Error("at level 5, the receipt says that rejections stay")
 	}

@@ -120,28 +120,28 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 	}
 }
 
-func finalizeLevel5(t *testing.T, l *Local) {
+func finalizeUpgrade(t *testing.T, l *Local) {
 	t.Helper()
-	waitFor(t, "level 5", func() bool {
+	waitFor(t, "level 6", func() bool {
 		request, _ := http.NewRequestWithContext(within(t, patience),
 			http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
 		request.Close = true
 		response, err := http.DefaultClient.Do(request)
-		return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level5)
+		return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level6)
 	})
 }
 
 // A cluster of any release keeps its level under the new program, can return to the old one,
-// and takes backups of level 5 only after its upgrade is finalized.
-func TestUpgradeToLevel5(t *testing.T) {
+// and takes backups of level 6 only after its upgrade is finalized.
+func TestUpgradeToLevel6(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "level5")
+	path := filepath.Join(t.TempDir(), "level6")
 	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(),
-		BackupConfig{Path: path}); err != nil || m.GetFormat() != 5 {
-		t.Fatalf("the backup of a new cluster has format %d, want 5: %v", m.GetFormat(), err)
+		BackupConfig{Path: path}); err != nil || m.GetFormat() != 6 {
+		t.Fatalf("the backup of a new cluster has format %d, want 6: %v", m.GetFormat(), err)
 	}
-	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3, ring.Level4} {
+	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3, ring.Level4, ring.Level5} {
 		cfg := testConfig(t)
 		cfg.level = &old
 		l := startLocal(t, 3, cfg)
@@ -164,7 +164,7 @@ func TestUpgradeToLevel5(t *testing.T) {
 		}
 		restart(&old, "n1")
 		restart(nil, "n1", "n3")
-		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level5 })
+		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level6 })
 		for _, n := range l.Nodes() {
 			used := n.engine.Table().GetLevel()
 			if marked := n.store.Identity().GetLevel(); used != old || marked > old {
@@ -175,14 +175,14 @@ func TestUpgradeToLevel5(t *testing.T) {
 			!strings.Contains(err.Error(), "upgrade finalize") {
 			t.Errorf("restore at level %d: %v", old, err)
 		}
-		finalizeLevel5(t, l)
+		finalizeUpgrade(t, l)
 		for _, n := range l.Nodes() {
-			if marked := n.store.Identity().GetLevel(); marked != ring.Level5 {
-				t.Errorf("the store of %s has level %d, want 5", n.Name(), marked)
+			if marked := n.store.Identity().GetLevel(); marked != ring.Level6 {
+				t.Errorf("the store of %s has level %d, want 6", n.Name(), marked)
 			}
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
-			t.Errorf("a cluster of level %d claims to have had level 5 from the start", old)
+			t.Errorf("a cluster of level %d claims to have had level 6 from the start", old)
 		}
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
 			t.Errorf("restore after the upgrade from level %d: %v", old, err)

@@ -17,6 +17,8 @@ const (
 	Level4 = 4
 	// Level5 adds data that programs of Level4 would misread or lose.
 	Level5 = 5
+	// Level6 adds data that programs of Level5 would misread or lose.
+	Level6 = 6
 )
 
 // Allows reports whether a cluster with this table uses a level.
