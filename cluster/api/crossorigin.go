@@ -21,7 +21,7 @@ import (
 // Three headers distinguish them. Scripts in a page can neither set nor remove them.
 //
 //   - Sec-Fetch-Site is the relation between page and node. Browsers send it over https and
-//     to localhost.
+//     to localhost, but Chromium omits it from the handshake of a WebSocket.
 //   - Origin is the page's origin. Only a GET to the same origin lacks it.
 //   - Host is the name that the browser used for the node. An attacker can let the name of a
 //     page resolve to this machine (DNS rebinding), so that both have the same origin. Such a
@@ -196,6 +196,7 @@ func (c *crossOrigin) refuses(r *http.Request, changes bool) string {
 		return notAllowedOrigin(origin)
 	}
 	switch {
+	case isOwnSecureSocket(r, origin):
 	case origin != "" && changes && !isOriginOf(origin, r.Host) && !c.ofProxy(r, origin):
 		return notAllowedOrigin(origin) +
 			". If the page comes from a proxy in front of this node, let the proxy pass the header Host with its port"
@@ -223,9 +224,22 @@ func isOriginOf(origin, host string) bool {
 // the node itself would have to be. A page of another origin cannot forge the header: that needs a
 // preflight request, which lacks it.
 func (c *crossOrigin) ofProxy(r *http.Request, origin string) bool {
-	host, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
-	host = strings.TrimSpace(host)
+	host := forwardedHost(r)
 	return isOriginOf(origin, host) && c.knownHost(&http.Request{Host: host})
+}
+
+// forwardedHost returns the host that the client named to the first proxy, or "".
+func forwardedHost(r *http.Request) string {
+	host, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	return strings.TrimSpace(host)
+}
+
+// isOwnSecureSocket reports whether an https page opens a WebSocket to its own host. Browsers let such a page open only
+// encrypted sockets, so a proxy has proved the name with its certificate. That does not hold for other requests: a form
+// of an https page can post to plain http.
+func isOwnSecureSocket(r *http.Request, origin string) bool {
+	return r.URL.Path == apitypes.SocketPath && strings.HasPrefix(origin, "https://") &&
+		(isOriginOf(origin, r.Host) || isOriginOf(origin, forwardedHost(r)))
 }
 
 // knownHost reports whether a request names the node in a way that no foreign domain

@@ -29,7 +29,7 @@ func (n *node) ask(method, path, contentType, host string, headers ...string) an
 		n.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
+	if resp.StatusCode <= http.StatusOK {
 		return answer{status: resp.StatusCode, header: resp.Header} // a stream does not end
 	}
 	text, err := io.ReadAll(resp.Body)
@@ -129,6 +129,36 @@ func TestDNSRebindingIsRefused(t *testing.T) {
 		if got.status != status || (status == 403 && !strings.Contains(got.body, "--allow-origin http://"+host)) {
 			t.Errorf("%s: got %d %s", host, got.status, got.body)
 		}
+	}
+}
+
+// Chromium sends no Sec-Fetch-Site with a handshake.
+func TestSocketsBehindProxyWithTLS(t *testing.T) {
+	n := start(t)
+	for _, page := range []struct {
+		origin, host, forwarded string
+		want                    int
+	}{
+		{"https://app.test", "app.test", "", 101},
+		{"https://app.test", "app.test:443", "", 101},
+		{"https://app.test:8443", "app.test:8443", "", 101},
+		{"https://app.test", "nodes.internal:7420", "app.test, inner.test", 101},
+		{"https://other.test", "app.test", "", 403},
+		{"https://other.test", "nodes", "app.test", 403},
+		{"https://sub.app.test", "app.test", "", 403},
+		{"https://app.test:8443", "app.test", "", 403},
+		{"http://app.test", "app.test", "", 403},
+		{"null", "app.test", "", 403},
+	} {
+		got := n.ask(http.MethodGet, "/v1/socket", "", page.host, "Origin", page.origin, "X-Forwarded-Host", page.forwarded,
+			"Connection", "upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==")
+		if got.status != page.want {
+			t.Errorf("%+v: got %d %s", page, got.status, got.body)
+		}
+	}
+	form := n.ask(http.MethodPost, "/v1/actors/counter/a/Add", "text/plain", "app.test", "Origin", "https://app.test")
+	if form.status != http.StatusForbidden {
+		t.Errorf("a form that posts to a rebound name got %d", form.status)
 	}
 }
 
