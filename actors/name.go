@@ -22,7 +22,7 @@ const (
 
 // ReservedKind is for the engine: it reports whether a kind belongs to the cluster itself.
 func ReservedKind(kind string) bool {
-	return kind == SystemKind || kind == SubscriptionKind || protocol.IsHiddenKind(kind)
+	return protocol.PropertiesOf(kind).Reserved
 }
 
 // ActorID identifies one actor in the cluster.

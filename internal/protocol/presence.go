@@ -8,12 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// LeaseKind is the kind of the actors that run leases; see actors/internal/lease.
-const LeaseKind = "ringmaster-lease"
-
-// IsHiddenKind reports whether the actors of a kind work for users' actors, and have no data or timers that users know of.
-func IsHiddenKind(kind string) bool { return kind == TopicKind || kind == LeaseKind }
-
 // LeaseKey returns the key of a lease's actor.
 func LeaseKey(id uint64) string { return strconv.FormatUint(id, 16) }
 

@@ -7,9 +7,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// TopicKind is the kind of the actors that run topics; see actors/internal/topic. The key is the topic's name.
-const TopicKind = "ringmaster-topic"
-
 // SubscribersBucket has a topic's messages.TopicBlock rows.
 const SubscribersBucket = "topic-subscribers"
 

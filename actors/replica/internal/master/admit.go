@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -158,7 +158,7 @@ func (m *Master) admitTurn(t *turn) {
 		m.reads.answerError(t, problem)
 		return
 	}
-	if isQuery && m.runner.overtakes(m.active.pool.Get(id), req) {
+	if t.mayOvertake(guard.Busy) && m.runner.overtakes(m.active.pool.Get(id), req) {
 		m.runner.queryCommitted(req, method)
 		return
 	}
@@ -216,58 +216,6 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 		m.ledger.finished(req) // an open watch does not delay a transfer
 	}
 	m.reads.arriveQuestion(req, func() { m.answerAfterExpiry(req, answer) })
-}
-
-// sendsRetryMs is the pause that a client is asked for while its actor has too many undelivered sends.
-// They wait for other partitions, so it is longer than shared.QueueRetryMs.
-const sendsRetryMs = 200
-
-// overLimit returns the reply that refuses a request over a limit, or nil.
-func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
-	if t.req.Evaluation {
-		return nil // package live limits its rounds; refusing thousands of them would only add load
-	}
-	if problem := m.runner.refuseForSpace(id, t); problem != nil {
-		return problem
-	}
-	if problem := m.refuseForMemory(t); problem != nil {
-		return problem
-	}
-	if t.Atomic != nil || t.req.Call.GetCause().GetAsked() {
-		// The requests and sends that reach a limit may wait for this one. Another actor has admitted its command.
-		return nil
-	}
-	pending := *m.ledger.counterOf(t.req)
-	limit := protocol.PendingLimit(t.req.Call, m.env.Cfg.Limits.QueuedRequests)
-	switch {
-	case (pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id))) || m.env.Fails("replica.refuseRequest"):
-		m.env.Reached("a partition had too many requests")
-		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
-			Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later",
-				t.pt.Number, pending-1),
-		}
-	case id.Kind == protocol.TopicKind && t.Name() == protocol.TopicContinue && m.outbox.CongestedBy(id):
-		return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the topic's earlier sends go first"}
-	case !t.Query() && t.Delivery == nil && m.outbox.Waiting(id) >= m.env.Cfg.Limits.SendsWaiting:
-		m.env.Reached("an actor had too many pending sends")
-		// Sends from other actors are still accepted: otherwise two actors that wait for
-		// each other would block forever.
-		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: sendsRetryMs,
-			Message: fmt.Sprintf("%s has too many undelivered sends (%d); receivers are slow or unreachable, retry later",
-				id, m.outbox.Waiting(id)),
-		}
-	}
-	return nil
-}
-
-func rejectionOfGivenUp(d *messages.Delivery) *messages.Rejection {
-	discarded := d.GetGiveUp() == failing.Discarded || d.GetGiveUp() == protocol.DiscardedWithLag
-	if d.GetFromKind() == protocol.TopicKind && !discarded {
-		return &messages.Rejection{Code: protocol.TakenBack, Message: "the topic sends the message again, after: " + d.GetGiveUp()}
-	}
-	return &messages.Rejection{Code: "failed", Message: d.GetGiveUp()}
 }
 
 // endSend ends a send that its sender has given up, unless it has an answer.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -55,7 +56,7 @@ const (
 var askedCause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
 
 func (t *turn) sequence() (sequence, bool) {
-	return sequence{t.actor(), t.From()}, t.Delivery != nil || t.Fired != nil
+	return sequence{t.actor(), t.From()}, t.subjectTo(guard.AskOrder)
 }
 
 // wait sets a turn aside, and starts its queries. seed is that of its handler's run.
@@ -213,7 +214,7 @@ func (t *turn) asked() string {
 	}
 	var names []string
 	for _, q := range t.Earlier.Answers.Asks {
-		if name := q.Kind + "." + q.Method; q.Kind != protocol.TopicKind && !slices.Contains(names, name) {
+		if name := q.Kind + "." + q.Method; !protocol.IsHiddenKind(q.Kind) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -197,7 +197,7 @@ func (m *Master) startEffects(b *batch) {
 		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
 			m.outbox.Committed(t, b.index)
 		}
-		if t.GetKind() == protocol.TopicKind && t.GetMethod() == protocol.TopicUnsubscribe {
+		if isTopicTurn(t, protocol.TopicUnsubscribe) {
 			m.outbox.Unsubscribed(t)
 		}
 		m.firing.queue.Committed(t)

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -91,12 +92,12 @@ func (cs *crowds) divert(a *activation) {
 	}
 	sendStays := false
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		isSend := t.Delivery != nil
+		isSend := !t.mayOvertake(guard.Crowd)
 		if isSend && c.send != nil {
 			c.send.turns = append(c.send.turns, t)
 			return true
 		}
-		needsGate := t.Atomic == nil && t.visit == nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
+		needsGate := t.subjectTo(guard.Crowd) && t.visit == nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
 		if !needsGate || (isSend && sendStays) {
 			sendStays = sendStays || isSend
 			return false

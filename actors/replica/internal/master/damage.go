@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -51,7 +52,7 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 	if replaceable {
 		err = rn.loadTimers(a)
 	}
-	for _, t := range a.takeRefused(func(t *turn) bool { return !replaceable || err != nil || t.NeedsState() }) {
+	for _, t := range a.takeRefused(func(t *turn) bool { return !replaceable || err != nil || t.needsReadableState() }) {
 		rn.reads.answerError(t, rn.env.ErrorReply(t.req.Call, rows.ReadError(cause)))
 	}
 	if len(a.queue) == 0 {
@@ -64,10 +65,9 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 }
 
 // deltaBase returns the state against which an actor's next state may be logged as a delta. It returns nil if
-// the actor's row is damaged, so that the next turn replaces the row. It also returns nil for subscriptions: a
-// backup rewrites their cursors, so an archived delta would not fit the backup's state.
+// the actor's row is damaged, so that the next turn replaces the row.
 func (rc *recorder) deltaBase(a *activation) []byte {
-	if a.ID.Kind == actors.SubscriptionKind {
+	if protocol.PropertiesOf(a.ID.Kind).RewrittenByBackups {
 		return nil
 	}
 	if len(rc.env.Repairs) > 0 && rc.env.Repairs[string(rows.ActorKey(a.pt.Space, a.ID))] != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -54,7 +55,7 @@ func (t *turn) waitLeft(env *shared.Env) (time.Duration, bool) {
 
 // refuseLate refuses a command that would reach its deadline behind the actor's transactions.
 func (rn *runner) refuseLate(a *activation, t *turn) bool {
-	if !a.likelyPrepares(t) {
+	if !a.likelyPrepares(t) || !t.subjectTo(guard.Deadline) {
 		return false
 	}
 	left, limited := t.waitLeft(rn.env)
@@ -75,7 +76,7 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 // refuseOverdue refuses the queued transactions of a locked actor that have waited longer than refuseLate expected.
 func (rn *runner) refuseOverdue(a *activation) {
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !a.likelyPrepares(t) {
+		if !a.likelyPrepares(t) || !t.subjectTo(guard.Deadline) {
 			return false
 		}
 		left, limited := t.waitLeft(rn.env)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
@@ -99,7 +100,7 @@ func (d *dedup) check(t *turn) bool {
 		first.again = append(first.again, t.req)
 		return false
 	}
-	if delivery != nil && !d.admitDelivery(t, delivery) {
+	if t.subjectTo(guard.SendOrder) && !d.admitDelivery(t, delivery) {
 		return false
 	}
 	if ofClient && s.full() {

@@ -32,6 +32,8 @@
 //  5. [Master.Committed] sends the replies, and starts the entry's sends, timers and tasks.
 //  6. [Master.RowsWritten] forgets the states that the store has now.
 //
+// Package guard has the table of the reasons why a turn waits or is refused on this way.
+//
 // A turn with atomic sends waits between its handler and recorder.record; see the type transactions.
 //
 // A query ends with step 3. The type reads holds its reply until it is safe to send. Package live keeps the

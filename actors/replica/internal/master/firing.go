@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
@@ -45,7 +46,9 @@ func (f *firing) ticked(now int64) {
 	}
 }
 
-func (f *firing) paused() bool { return f.env.Paused(protocol.PauseTimers) }
+func (f *firing) paused() bool {
+	return f.env.Paused(protocol.PauseTimers) && guard.Pause.AppliesTo(guard.Timer)
+}
 
 // fireReady fires the timers that have their slots, as far as the node's throttle allows.
 func (f *firing) fireReady() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -80,7 +81,7 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 		rn.ledger.abandon(t, refusal)
 		return false
 	}
-	if p != nil || !t.Query() {
+	if p != nil || t.subjectTo(guard.ReadLock) {
 		rn.contention.beginWait(t)
 	}
 	if p != nil && reader != nil && reader.GetBegan() <= p.row.GetBegan() {
@@ -156,15 +157,15 @@ func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
 // lock the actor, and lose the same conflict again. The sends must not always go first, or they could starve the actor's
 // other commands.
 func (a *activation) promoteWaiting(sendsToo bool) {
-	a.toFront(func(t *turn) bool { return t.Query() || (sendsToo && t.Atomic != nil) })
+	a.toFront(func(t *turn) bool { return t.mayOvertake(guard.Transaction) && (sendsToo || t.Atomic == nil) })
 }
 
 // frontQueries moves the queries that may run despite the read locks to the head of the queue, and counts them.
 func (a *activation) frontQueries() int {
-	commandWaits := slices.ContainsFunc(a.queue, func(t *turn) bool { return !t.Query() })
+	commandWaits := a.queueSubjectTo(guard.ReadLock)
 	return a.toFront(func(t *turn) bool {
 		lock := t.readLock()
-		return t.Query() && (lock == nil || !commandWaits || lock.GetBegan() <= a.readersUpTo)
+		return t.mayOvertake(guard.ReadLock) && (lock == nil || !commandWaits || lock.GetBegan() <= a.readersUpTo)
 	})
 }
 

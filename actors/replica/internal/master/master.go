@@ -8,7 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -125,16 +124,6 @@ func (m *Master) Work() {
 	m.liveQueries.Work()
 	m.runner.readStates()
 	m.Propose()
-}
-
-// passReceipts starts the turns in which topics learn of their delivered messages.
-func (m *Master) passReceipts() {
-	if !m.mode.Allows(shared.ActivityBackground) {
-		return
-	}
-	m.outbox.PassReceipts(func(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
-		m.runner.enqueueOwn(actors.ActorID{Kind: protocol.TopicKind, Key: topic}, protocol.TopicReceipts, request, done)
-	})
 }
 
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.

@@ -3,6 +3,7 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -111,7 +112,9 @@ func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messa
 		return discardedReply()
 	}
 	e := &done.Effects
-	if len(e.Works)+len(e.Atomic) == 0 || !done.Ran || done.Err != nil || done.Panic != nil || actors.ReservedKind(a.ID.Kind) {
+	succeeded := done.Ran && done.Err == nil && done.Panic == nil
+	needsMemory := succeeded && len(e.Works)+len(e.Atomic) > 0
+	if !needsMemory || !t.subjectTo(guard.EffectMemory) || actors.ReservedKind(a.ID.Kind) {
 		return nil
 	}
 	if len(e.Atomic) > 0 && t.req.Call.GetCause().GetReport() != nil {
@@ -151,7 +154,7 @@ func (ts *transactions) weigh(p *preparedTurn, rowBytes int) {
 
 // refuseForMemory refuses a large request while many nodes together have sent more than this node can hold.
 func (m *Master) refuseForMemory(t *turn) *messages.Reply {
-	if len(t.Payload) < largeRequest {
+	if len(t.Payload) < largeRequest || !t.subjectTo(guard.RequestMemory) {
 		return nil
 	}
 	limit := requestBytesMax(m.env)

@@ -6,7 +6,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,10 +20,6 @@ import (
 
 // repetitionTicks limits the wait of step 3: two seconds. No recall then interrupts the next run of that message.
 const repetitionTicks = 40
-
-func (t *turn) topicHeader() protocol.TopicHeader {
-	return protocol.ParseTopicHeader(t.Delivery.GetCorrelationId())
-}
 
 // awaitsRepetition reports whether step 2 applies to a turn. The effects of a larger batch include its acknowledgment.
 func (t *turn) awaitsRepetition() bool {
@@ -63,7 +58,7 @@ func (rn *runner) recall(recall *turn) {
 
 // replacesRecalled takes step 2, and reports whether a new turn is such a repetition.
 func (rn *runner) replacesRecalled(a *activation, t *turn) bool {
-	if a.running == nil || t.From().Kind != protocol.TopicKind {
+	if a.running == nil || !t.fromTopic() {
 		return false
 	}
 	h := t.topicHeader()

@@ -106,7 +106,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		rc.pipeline.open.spans = append(rc.pipeline.open.spans, s.Finished...)
 		t.untracedTimers = s.UntracedTimers
 	}
-	if a.ID.Kind == protocol.TopicKind && e.GetMethod() == protocol.TopicErase {
+	if isTopicTurn(e, protocol.TopicErase) {
 		erasure := rc.erasureOfTopics(a.pt, nil, nil)
 		erasure.Offset = a.pt.Offset
 		rc.pipeline.addTurn(erasure)
@@ -205,7 +205,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 			_ = rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64) // only deliveries can fail
 		}
 	}
-	if t.req.Span != nil && e.GetKind() != protocol.TopicKind { // each message of a topic has its own trace
+	if t.req.Span != nil && !protocol.PropertiesOf(e.GetKind()).Relays {
 		size += rc.traceEffects(t, e)
 	}
 	if len(e.GetWorks())+len(done.Canceled)+len(done.Stopped) > 0 || e.GetCause().GetWork() != nil {

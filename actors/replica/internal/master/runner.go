@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -109,7 +110,7 @@ func encode(m proto.Message) []byte { return rows.PutMessage(nil, m).Value }
 // batchTurnsMax limits the turns of a batch, because a slow actor returns most of them unrun.
 const batchTurnsMax = 256
 
-// start sends the queued turns to the activation, if it is free.
+// start sends the queued turns to the activation, if it is free. Package guard lists the reasons to wait.
 func (rn *runner) start(a *activation) {
 	rn.noteLongQueue(a)
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
@@ -214,7 +215,7 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 	a.warm = true
 	rn.active.weigh(a)
 	if run.Start.Unreadable {
-		for _, t := range a.takeRefused((*turn).NeedsState) {
+		for _, t := range a.takeRefused((*turn).needsReadableState) {
 			rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
 		}
 	}
@@ -227,7 +228,7 @@ func (a *activation) takeRefused(refuses func(*turn) bool) (refused []*turn) {
 		if !senders[t.From()] && !refuses(t) {
 			return false
 		}
-		senders[t.From()] = t.Delivery != nil
+		senders[t.From()] = t.subjectTo(guard.SendOrder)
 		refused = append(refused, t)
 		return true
 	})
@@ -505,25 +506,6 @@ func (rn *runner) returnSendsOf(a *activation, from actors.ActorID) {
 	}
 	clear(a.queue[len(kept):])
 	a.queue = kept
-}
-
-// refuseForSpace refuses a turn that may add data to a full disk. Sends, timers and task
-// results are retried, unless an operator discards them. The engine's own actors keep running,
-// so that nodes can be added.
-func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
-	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil ||
-		(actors.ReservedKind(id.Kind) && id.Kind != protocol.TopicKind) {
-		return nil
-	}
-	why := rn.log.NoSpace()
-	if why == "" {
-		return nil
-	}
-	rn.env.Reached("a write was refused for a full disk")
-	return &messages.Reply{
-		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: shared.SlowRetryMs,
-		Message: "the command did not run: " + why + "; free space there or delete actors, then retry",
-	}
 }
 
 // waitAfter names what a reply waits for after its handler.

@@ -6,7 +6,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -108,7 +110,7 @@ func (rn *runner) overtakes(a *activation, query *call.Request) bool {
 // mayReadCommitted reports whether an actor's committed state can answer a query. That of an expired actor can't. Nor can
 // that of a subscription, whose deliverer must see each recorded turn; see recordSubscription.
 func (rn *runner) mayReadCommitted(a *activation) bool {
-	return a.ID.Kind != actors.SubscriptionKind && !rn.hasExpired(a)
+	return !protocol.PropertiesOf(a.ID.Kind).QueriesSeeAllTurns && !rn.hasExpired(a)
 }
 
 // queryCommitted answers a query without waiting for the slow turn of its actor.
@@ -123,7 +125,7 @@ func (rn *runner) freeQueries(a *activation) {
 		return
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !t.Query() || t.readLock() != nil {
+		if !t.mayOvertake(guard.Busy) || t.readLock() != nil {
 			return false
 		}
 		t.read.answered = true

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -55,6 +56,9 @@ func (rn *runner) awaitsState(a *activation) bool {
 		return !a.stored.done
 	}
 	if rn.env.Cfg.Background == nil || rn.ledger.pending <= 1 || rn.active.unwritten.get(a.ID) != nil {
+		return false
+	}
+	if !a.queueSubjectTo(guard.StateLoading) {
 		return false
 	}
 	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.Space, a.ID)}

@@ -2,10 +2,10 @@ package master
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/messages"
@@ -34,7 +34,7 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 		return false
 	}
 	if !a.behindTasks {
-		if !slices.ContainsFunc(a.queue, func(t *turn) bool { return !t.Query() }) {
+		if !a.queueSubjectTo(guard.TaskLoading) {
 			return false
 		}
 		rn.tasks.Await(a.pt)

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -20,7 +20,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
 	rn.verdicts.turnFailed(t, reason, false)
-	if !t.Query() && t.req.Call.GetCause() == nil { // a cause is counted where it comes from
+	if t.subjectTo(guard.Quarantine) {
 		rn.failures.AddRequest(rn.env.Tick, a.ID, digestOf(t.req.Call))
 	}
 }
@@ -78,10 +78,15 @@ func (rn *runner) abortTurn(a *activation) {
 	rn.startOrIdle(a)
 }
 
-// refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
-// except those that run no handler, those of its watchers, and those that an operator is discarding.
+// backsOffFrom reports whether an actor's backoff concerns a turn. It spares what may end the failures.
+func (a *activation) backsOffFrom(t *turn) bool {
+	runsHandler := t.subjectTo(guard.Backoff) && t.NeedsState()
+	return runsHandler && !a.watchedBy(t) && !t.discardsIfFailing()
+}
+
+// refuseBackingOff answers the queued requests of an actor that backs off for some ticks.
 func (rn *runner) refuseBackingOff(a *activation, left uint64) {
-	for _, t := range a.takeRefused(func(t *turn) bool { return t.NeedsState() && !a.watchedBy(t) && !t.ofDiscardedLag() }) {
+	for _, t := range a.takeRefused(a.backsOffFrom) {
 		code := messages.Code_CODE_FAILED
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
@@ -100,14 +105,9 @@ func (rn *runner) countRefusedCall(t *turn) {
 	rn.host.Turns.Watch.Of(t.Method).Count(turnwatch.Call, turnwatch.Failed, 0)
 }
 
-func (t *turn) ofDiscardedLag() bool {
-	h := t.topicHeader()
-	return t.From().Kind == protocol.TopicKind && h.DiscardsIfFailing()
-}
-
 // quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.
 func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
-	if !rn.failures.Any() || t.Query() || t.req.Call.GetCause() != nil {
+	if !rn.failures.Any() || !t.subjectTo(guard.Quarantine) {
 		return nil
 	}
 	n := rn.failures.Quarantined(rn.env.Tick, digestOf(t.req.Call))

@@ -1,0 +1,173 @@
+// Package guard has the table of the reasons why a master that serves makes a valid turn wait, or refuses it. The master, its
+// outbox and its timers detect each condition, and ask the table whom it concerns. shared.Mode says when a master serves.
+//
+// A refused call returns to its caller. A refused send, timer or step of a task is retried.
+package guard
+
+// Guard is a reason why a turn waits or is refused.
+type Guard uint8
+
+// The guards, in the order in which a turn meets them.
+const (
+	Pause Guard = iota
+	SendOrder
+	FullDisk
+	RequestMemory
+	QueuedRequests
+	TopicPace
+	UndeliveredSends
+	Quarantine
+	Deadline
+	Busy
+	Transaction
+	AskOrder
+	Backoff
+	Crowd
+	TaskLoading
+	StateLoading
+	ReadLock
+	Unreadable
+	EffectMemory
+	// Count is the number of guards.
+	Count
+)
+
+// rule is a row of the table.
+type rule struct {
+	reason, releasedBy string
+	appliesTo          Class
+	// overtakenBy are the later turns of the same actor that may run first. A refused turn has left, so all may, as far as
+	// SendOrder allows.
+	overtakenBy Class
+}
+
+var table = [Count]rule{
+	Pause: {
+		reason:      "waits while timers are paused",
+		releasedBy:  "an operator",
+		appliesTo:   timers,
+		overtakenBy: turns &^ timers,
+	},
+	SendOrder: {
+		reason:      "waits for an earlier send between the same two actors",
+		releasedBy:  "the outbox, once that send is delivered, given up or discarded",
+		appliesTo:   sends,
+		overtakenBy: turns &^ sends,
+	},
+	FullDisk: {
+		reason:      "is refused on a full disk, unless its kind has WritesToFullDisk",
+		releasedBy:  "an operator who frees space",
+		appliesTo:   writes &^ (Deletion | Discard),
+		overtakenBy: turns,
+	},
+	RequestMemory: {
+		reason:      "is refused if it is large, and large requests fill their share of memory",
+		releasedBy:  "the ledger, as it answers them",
+		appliesTo:   Question | Query | Ask | calls | AtomicSend | sends,
+		overtakenBy: turns,
+	},
+	QueuedRequests: {
+		reason:     "is refused while its partition has too many pending requests",
+		releasedBy: "the ledger, as it answers them",
+		// The pending requests may wait for an ask or an atomic send. Live queries, timers and tasks have their own limits.
+		appliesTo:   Question | Query | calls | sends,
+		overtakenBy: turns,
+	},
+	TopicPace: {
+		reason:      "is refused if it continues a topic whose sends congest the outbox",
+		releasedBy:  "the outbox, as it delivers them",
+		appliesTo:   HiddenSend,
+		overtakenBy: turns,
+	},
+	UndeliveredSends: {
+		reason:     "is refused while its actor has too many undelivered sends",
+		releasedBy: "the outbox, as it delivers them",
+		// If it applied to sends, two actors could block each other forever.
+		appliesTo:   calls,
+		overtakenBy: turns,
+	},
+	Quarantine: {
+		reason:     "is refused because the same request has repeatedly panicked or timed out",
+		releasedBy: "time, a watcher's repair, or an erasure",
+		// Sends, timers and tasks become failing work instead.
+		appliesTo:   calls,
+		overtakenBy: turns,
+	},
+	Deadline: {
+		reason:      "is refused because the queued transactions would outlast its deadline",
+		releasedBy:  "their decisions",
+		appliesTo:   calls,
+		overtakenBy: turns,
+	},
+	Busy: {
+		reason:      "waits while its actor runs a batch",
+		releasedBy:  "runner.finished, or runner.abortTurn at the time limit",
+		appliesTo:   turns,
+		overtakenBy: queries, // once the batch is slow, they read the committed state
+	},
+	Transaction: {
+		reason:      "waits while a prepared turn locks its actor, and is refused once that has stalled",
+		releasedBy:  "the transaction's decision",
+		appliesTo:   turns,
+		overtakenBy: queries | AtomicSend, // see activation.promoteWaiting
+	},
+	AskOrder: {
+		reason:      "waits while an earlier timer, or an earlier send of its sender, waits for answers",
+		releasedBy:  "asks.resume",
+		appliesTo:   sends | timers,
+		overtakenBy: turns &^ (sends | timers),
+	},
+	Backoff: {
+		reason:      "is refused after its actor's panics or timeouts, unless a watcher sent it or an operator discards it",
+		releasedBy:  "time, or a watcher's repair",
+		appliesTo:   turns &^ stateless,
+		overtakenBy: turns,
+	},
+	Crowd: {
+		reason:      "waits at a gate because its method's transactions keep losing conflicts",
+		releasedBy:  "the gate's master",
+		appliesTo:   turns &^ AtomicSend, // its transaction has already begun
+		overtakenBy: turns &^ sends,
+	},
+	TaskLoading: {
+		reason:      "waits because it could cancel a task that is not loaded yet",
+		releasedBy:  "runner.startBehindTasks",
+		appliesTo:   writes,
+		overtakenBy: none,
+	},
+	StateLoading: {
+		reason:      "waits until there is memory for its actor, and the state is read",
+		releasedBy:  "statesRead.Deliver",
+		appliesTo:   turns,
+		overtakenBy: none,
+	},
+	ReadLock: {
+		reason:      "waits while a reader of several actors locks its actor",
+		releasedBy:  "the reader, the end of its lease, or an older transaction",
+		appliesTo:   writes,
+		overtakenBy: queries,
+	},
+	Unreadable: {
+		reason:      "is refused because its actor's state is damaged, or of a newer version",
+		releasedBy:  "a repair, a deletion, or a newer program",
+		appliesTo:   turns &^ stateless,
+		overtakenBy: turns,
+	},
+	EffectMemory: {
+		reason:      "is refused after its handler, because its tasks or its transaction find no memory",
+		releasedBy:  "the end of other tasks and transactions",
+		appliesTo:   writes &^ hidden,
+		overtakenBy: turns,
+	},
+}
+
+// AppliesTo reports whether the guard holds or refuses the turns of a class.
+func (g Guard) AppliesTo(c Class) bool { return table[g].appliesTo&c != 0 }
+
+// OvertakenBy reports whether the turns of a class may run before an earlier turn that the guard holds.
+func (g Guard) OvertakenBy(c Class) bool { return table[g].overtakenBy&c != 0 }
+
+// String describes the guard.
+func (g Guard) String() string {
+	return "a turn " + table[g].reason + "; released by " + table[g].releasedBy
+}

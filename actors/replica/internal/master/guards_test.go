@@ -1,0 +1,275 @@
+package master
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// guardCells has a column for each class, in the order of their declaration: the question, three queries, five calls, the
+// atomic send, four sends, four timers, and the step of a task.
+var guardCells = [guard.Count]struct {
+	applies, overtakes string
+	// holds brings about the guard's condition, and reports whether the master then holds or refuses the turn.
+	holds func(guardCell) bool
+}{
+	guard.Pause:            {". ... ..... . .... xxxx .", ". xxx xxxxx x xxxx .... x", guardCell.pause},
+	guard.SendOrder:        {". ... ..... . xxxx .... .", ". xxx xxxxx x .... xxxx x", guardCell.sendOrder},
+	guard.FullDisk:         {". ... x.xxx x xxxx xxx. x", ". xxx xxxxx x xxxx xxxx x", guardCell.fullDisk},
+	guard.RequestMemory:    {"x x.x xxxxx x xxxx .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.requestMemory},
+	guard.QueuedRequests:   {"x x.. xxxxx . xxxx .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.queuedRequests},
+	guard.TopicPace:        {". ... ..... . ...x .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.topicPace},
+	guard.UndeliveredSends: {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.undeliveredSends},
+	guard.Quarantine:       {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.quarantine},
+	guard.Deadline:         {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.deadline},
+	guard.Busy:             {". xxx xxxxx x xxxx xxxx x", ". xxx ..... . .... .... .", guardCell.busy},
+	guard.Transaction:      {". xxx xxxxx x xxxx xxxx x", ". xxx ..... x .... .... .", guardCell.transaction},
+	guard.AskOrder:         {". ... ..... . xxxx xxxx .", ". xxx xxxxx x .... .... x", guardCell.askOrder},
+	guard.Backoff:          {". xxx x...x x xx.x x.x. x", ". xxx xxxxx x xxxx xxxx x", guardCell.backoff},
+	guard.Crowd:            {". xxx xxxxx . xxxx xxxx x", ". xxx xxxxx x .... xxxx x", guardCell.crowd},
+	guard.TaskLoading:      {". ... xxxxx x xxxx xxxx x", ". ... ..... . .... .... .", guardCell.taskLoading},
+	guard.StateLoading:     {". xxx xxxxx x xxxx xxxx x", ". ... ..... . .... .... .", guardCell.stateLoading},
+	guard.ReadLock:         {". ... xxxxx x xxxx xxxx x", ". xxx ..... . .... .... .", guardCell.readLock},
+	guard.Unreadable:       {". xxx x...x x xx.x x.x. x", ". xxx xxxxx x xxxx xxxx x", guardCell.unreadable},
+	guard.EffectMemory:     {". ... xxxx. x xxx. xx.x x", ". xxx xxxxx x xxxx xxxx x", guardCell.effectMemory},
+}
+
+func TestEachCellOfTheGuards(t *testing.T) {
+	for g := range guard.Count {
+		row := guardCells[g]
+		applies := strings.ReplaceAll(row.applies, " ", "")
+		overtakes := strings.ReplaceAll(row.overtakes, " ", "")
+		for column := range len(applies) {
+			class := guard.Class(1) << column
+			want := applies[column] == 'x'
+			if got := row.holds(newGuardCell(t, class)); got != want || g.AppliesTo(class) != want {
+				t.Errorf("%v: column %d: the master says %t, the table %t; want %t", g, column, got, g.AppliesTo(class), want)
+			}
+			if got := g.OvertakenBy(class); got != (overtakes[column] == 'x') {
+				t.Errorf("%v: column %d: overtakes = %t", g, column, got)
+			}
+		}
+	}
+}
+
+func TestBuiltInKindsAreReserved(t *testing.T) {
+	for _, kind := range []string{actors.SystemKind, actors.SubscriptionKind, protocol.TopicKind, protocol.LeaseKind} {
+		if !actors.ReservedKind(kind) {
+			t.Errorf("%s is not reserved", kind)
+		}
+	}
+}
+
+// guardCell is a master with one turn in the queue of an actor.
+type guardCell struct {
+	*fixture
+	act  *activation
+	turn *turn
+}
+
+func newGuardCell(t *testing.T, class guard.Class) guardCell {
+	f := newFixture(t, shared.Limits{})
+	c := guardCell{fixture: f, turn: f.turnOf(class)}
+	if got := c.turn.class(); got != class {
+		t.Fatalf("%v has the class %b, want %b", c.turn.req.Call, got, class)
+	}
+	c.act = f.active.get(c.turn.pt, c.turn.actor(), counter())
+	c.act.ID = c.turn.actor()
+	if class != guard.Question {
+		c.act.queue = []*turn{c.turn}
+	}
+	return c
+}
+
+// turnOf returns a pending turn of a class.
+func (f *fixture) turnOf(class guard.Class) *turn {
+	c := command("a", "Add", 1, 2)
+	d := &messages.Delivery{FromKind: "counter", FromKey: "a", Sequence: 2, After: 1}
+	fired := &messages.Fired{Name: "t", GiveUp: class == guard.Discard}
+	switch class {
+	case guard.Ask:
+		c.Cause = askedCause
+	case guard.AtomicSend:
+		c.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}}
+	case guard.Send, guard.Departure, guard.UpkeepSend, guard.HiddenSend:
+		c.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}}
+	case guard.Timer, guard.UpkeepTimer, guard.HiddenTimer, guard.Discard:
+		c.Cause = &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}
+	case guard.TaskStep:
+		c.Cause = &messages.Cause{Cause: &messages.Cause_Work{}}
+	}
+	switch class {
+	case guard.Question:
+		c.Question = &messages.Question{}
+	case guard.Query, guard.LiveQuery, guard.Ask:
+		c.Method, c.Query = "Get", true
+	case guard.Deletion:
+		c.Delete = true
+	case guard.Repair:
+		c.Method = messages.MethodPut
+	case guard.UpkeepCall:
+		c.Method = protocol.RightsMethod
+	case guard.UpkeepSend:
+		c.Method = protocol.LeaseExpiredMethod
+	case guard.UpkeepTimer:
+		fired.Name = protocol.PresenceTimer
+	case guard.Departure:
+		d.CorrelationId = protocol.DeparturePrefix
+	case guard.HiddenCall, guard.HiddenTimer:
+		c.Kind = protocol.TopicKind
+	case guard.HiddenSend:
+		c.Kind, c.Method = protocol.TopicKind, protocol.TopicContinue
+	}
+	req := &call.Request{Call: c, Evaluation: class == guard.LiveQuery, Done: func(*messages.Reply) {}}
+	f.ledger.started(req)
+	t := f.ledger.newTurn(req)
+	t.Fired = c.GetCause().GetFired()
+	t.Method = &actors.Method{Kind: c.GetKind(), Name: c.GetMethod(), Query: c.GetQuery()}
+	return t
+}
+
+func (c guardCell) refused() bool { return c.overLimit(c.act.ID, c.turn) != nil }
+
+// removes reports whether a step takes the turn out of its queue.
+func (c guardCell) removes(step func(*activation)) bool {
+	before := len(c.act.queue)
+	step(c.act)
+	return len(c.act.queue) < before
+}
+
+func (c guardCell) staysQueued() bool {
+	c.runner.start(c.act)
+	return slices.Contains(c.act.queue, c.turn)
+}
+
+func (c guardCell) pause() bool {
+	c.env.Cfg.Table = func() *messages.Table {
+		return &messages.Table{PausedWork: &messages.PausedWork{Classes: []string{protocol.PauseTimers}}}
+	}
+	return c.turn.Fired != nil && c.firing.paused()
+}
+
+func (c guardCell) sendOrder() bool { return !c.dedup.check(c.turn) }
+
+type fullLog struct{ Log }
+
+func (fullLog) NoSpace() string { return "the disk is full" }
+
+func (c guardCell) fullDisk() bool {
+	c.runner.log = fullLog{c.log}
+	return c.refused()
+}
+
+func (c guardCell) requestMemory() bool {
+	c.turn.Payload = make([]byte, largeRequest)
+	c.ledger.addLarge(2 * requestBytesMax(c.env))
+	return c.refused()
+}
+
+func (c guardCell) queuedRequests() bool {
+	*c.ledger.counterOf(c.turn.req) += c.env.Cfg.Limits.QueuedRequests
+	return c.refused()
+}
+
+// addSends gives the actor undelivered sends, to many partitions.
+func (c guardCell) addSends(count uint64) {
+	e := &messages.Turn{Kind: c.act.ID.Kind, Key: c.act.ID.Key, Cause: &messages.Cause{}}
+	for i := range count {
+		e.Sends = append(e.Sends, &messages.Send{Kind: "counter", Key: actors.OrderedKey(i), Partition: i, Sequence: 1})
+	}
+	c.outbox.Committed(e, 1)
+	c.outbox.Pump()
+}
+
+func (c guardCell) topicPace() bool {
+	c.env.Cfg.Limits.SendsWaiting = 10_000
+	c.addSends(5000)
+	return c.refused()
+}
+
+func (c guardCell) undeliveredSends() bool {
+	c.env.Cfg.Limits.SendsWaiting = 2
+	c.addSends(2)
+	return c.refused()
+}
+
+func (c guardCell) quarantine() bool {
+	for range c.env.Cfg.Limits.PoisonAfter {
+		c.runner.countFailure(c.act, c.turn, false, "it panicked")
+	}
+	c.turn.Method, _ = c.act.Behavior.Method(map[bool]string{true: "Get", false: "Add"}[c.turn.Query()]) // metrics need a real one
+	return c.runner.quarantined(c.act.ID, c.turn) != nil
+}
+
+func (c guardCell) deadline() bool {
+	c.act.prepares = c.turn.Method
+	c.act.lockTime.mean = time.Second
+	c.turn.deadline = c.env.Cfg.Steady() + 1
+	return c.removes(c.runner.refuseOverdue)
+}
+
+func (c guardCell) busy() bool {
+	c.act.running = &turnRun{}
+	return c.staysQueued()
+}
+
+func (c guardCell) transaction() bool {
+	c.act.prepared = &preparedTurn{}
+	c.act.requeue([]*turn{c.turnOf(guard.Command)})
+	c.act.promoteWaiting(true)
+	if first := c.act.queue[0] == c.turn; first != c.turn.mayOvertake(guard.Transaction) {
+		c.t.Errorf("after a transaction, %v overtakes a command: %t", c.turn.req.Call, first)
+	}
+	return c.staysQueued()
+}
+
+func (c guardCell) askOrder() bool {
+	c.asks.wait(c.act, c.turnOf(c.turn.class()), []*protocol.Ask{{Kind: "counter", Key: "b", Method: "Get"}}, 0)
+	return c.removes(c.asks.divert)
+}
+
+func (c guardCell) backoff() bool { return len(c.act.takeRefused(c.act.backsOffFrom)) > 0 }
+
+func (c guardCell) crowd() bool {
+	c.act.crowd = &crowd{method: c.turn.Method, until: c.env.Tick}
+	return c.removes(c.crowds.divert)
+}
+
+func (c guardCell) taskLoading() bool {
+	echo := func(_ context.Context, m *counterpb.Count) (*counterpb.Count, error) { return m, nil }
+	c.act.Behavior = counter(actors.Do(actors.NewTask[*counterpb.Count, *counterpb.Count]("counter", "Echo"), echo))
+	c.act.pt.Base.LastWork = 1
+	c.tasks.Load(c.act.pt)
+	return c.runner.awaitsTasks(c.act)
+}
+
+func (c guardCell) stateLoading() bool {
+	c.env.Cfg.Background = func(func()) {}
+	c.turnOf(guard.Command) // a lone request would read on the loop
+	return c.staysQueued()
+}
+
+func (c guardCell) readLock() bool {
+	c.act.readLocks = []readLock{{}}
+	c.act.takeBatch()
+	return len(c.act.queue) > 0
+}
+
+func (c guardCell) unreadable() bool { return len(c.act.takeRefused((*turn).needsReadableState)) > 0 }
+
+func (c guardCell) effectMemory() bool {
+	c.env.Prepared.Add(2 * c.env.Cfg.Limits.ActivationBytes)
+	done := &turns.Turn{Ran: true, Effects: actors.Effects{Atomic: []*messages.Send{{}}}}
+	return c.runner.refuseEffects(c.act, c.turn, done) != nil
+}

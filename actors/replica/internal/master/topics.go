@@ -1,0 +1,55 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// fromTopic reports whether a turn handles a send of a topic.
+func (t *turn) fromTopic() bool { return t.From().Kind == protocol.TopicKind }
+
+func (t *turn) topicHeader() protocol.TopicHeader {
+	return protocol.ParseTopicHeader(t.Delivery.GetCorrelationId())
+}
+
+// discardsIfFailing reports whether a turn handles a message that an operator has discarded, unless it now succeeds.
+func (t *turn) discardsIfFailing() bool {
+	h := t.topicHeader()
+	return t.fromTopic() && h.DiscardsIfFailing()
+}
+
+// isTopicTurn reports whether a topic has run one of its methods in a turn.
+func isTopicTurn(t *messages.Turn, method string) bool {
+	return t.GetKind() == protocol.TopicKind && t.GetMethod() == method
+}
+
+// refuseForPace keeps a topic from making sends faster than the outbox delivers them.
+func (m *Master) refuseForPace(id actors.ActorID, t *turn) *messages.Reply {
+	continues := id.Kind == protocol.TopicKind && t.req.Call.GetMethod() == protocol.TopicContinue
+	if !continues || !t.subjectTo(guard.TopicPace) || !m.outbox.CongestedBy(id) {
+		return nil
+	}
+	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the topic's earlier sends go first"}
+}
+
+// passReceipts starts the turns in which topics learn of their delivered messages.
+func (m *Master) passReceipts() {
+	if !m.mode.Allows(shared.ActivityBackground) {
+		return
+	}
+	m.outbox.PassReceipts(func(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
+		m.runner.enqueueOwn(actors.ActorID{Kind: protocol.TopicKind, Key: topic}, protocol.TopicReceipts, request, done)
+	})
+}
+
+func rejectionOfGivenUp(d *messages.Delivery) *messages.Rejection {
+	discarded := d.GetGiveUp() == failing.Discarded || d.GetGiveUp() == protocol.DiscardedWithLag
+	if d.GetFromKind() == protocol.TopicKind && !discarded {
+		return &messages.Rejection{Code: protocol.TakenBack, Message: "the topic sends the message again, after: " + d.GetGiveUp()}
+	}
+	return &messages.Rejection{Code: "failed", Message: d.GetGiveUp()}
+}
