@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/feature"
 )
 
 // TestLevelNeverFalls downgrades a node before the upgrade is finalized. The node rejoins, and the
@@ -180,6 +181,9 @@ func TestUpgradeToLevel6(t *testing.T) {
 			if marked := n.store.Identity().GetLevel(); marked != ring.Level6 {
 				t.Errorf("the store of %s has level %d, want 6", n.Name(), marked)
 			}
+		}
+		if got := feature.ErasedRejections.FromStart(newest(l.Nodes())); got != (old == ring.Level5) {
+			t.Errorf("a cluster of level %d has had the features of level 5 from the start: %t", old, got)
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
 			t.Errorf("a cluster of level %d claims to have had level 6 from the start", old)

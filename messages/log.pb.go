@@ -5188,7 +5188,9 @@ type Upgrade struct {
 	// How long every member has run a program with a newer level, in nanoseconds.
 	Waited int64 `protobuf:"varint,2,opt,name=waited,proto3" json:"waited,omitempty"`
 	// The cluster was created with that level, so every table that it ever had names it.
-	FromStart     bool `protobuf:"varint,3,opt,name=from_start,json=fromStart,proto3" json:"from_start,omitempty"`
+	FromStart bool `protobuf:"varint,3,opt,name=from_start,json=fromStart,proto3" json:"from_start,omitempty"`
+	// The level that the cluster was created with, once a later one is finalized; 0 if unknown.
+	First         uint32 `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5242,6 +5244,13 @@ func (x *Upgrade) GetFromStart() bool {
 		return x.FromStart
 	}
 	return false
+}
+
+func (x *Upgrade) GetFirst() uint32 {
+	if x != nil {
+		return x.First
+	}
+	return 0
 }
 
 // Standing is the state of one member, with its reason.
@@ -6172,12 +6181,13 @@ const file_log_proto_rawDesc = "" +
 	"\aclasses\x18\x01 \x03(\tR\aclasses\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x1d\n" +
 	"\n" +
-	"by_restore\x18\x03 \x01(\bR\tbyRestore\"^\n" +
+	"by_restore\x18\x03 \x01(\bR\tbyRestore\"t\n" +
 	"\aUpgrade\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\rR\tfinalized\x12\x16\n" +
 	"\x06waited\x18\x02 \x01(\x03R\x06waited\x12\x1d\n" +
 	"\n" +
-	"from_start\x18\x03 \x01(\bR\tfromStart\"\xa3\x01\n" +
+	"from_start\x18\x03 \x01(\bR\tfromStart\x12\x14\n" +
+	"\x05first\x18\x04 \x01(\rR\x05first\"\xa3\x01\n" +
 	"\bStanding\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.ringmaster.StandingStateR\x05state\x12\x14\n" +

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,7 +39,7 @@ func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest
 	if level <= ring.Finalized(table) {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
-	table.Upgrade = &messages.Upgrade{Finalized: level}
+	table.Upgrade = &messages.Upgrade{Finalized: level, First: feature.FirstLevel(table)}
 	emit(tx, UpgradeFinalized, "", nil, "the upgrade to feature level %d is finalized; older programs can no longer open the data: %s",
 		level, m.GetReason())
 	return advance(table), nil
@@ -49,7 +50,10 @@ func awaitUpgrade(tx *actors.Tx[*messages.Table], m *messages.AwaitUpgradeReques
 	if m.GetWaited() == table.GetUpgrade().GetWaited() {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
-	table.Upgrade = &messages.Upgrade{Finalized: table.GetUpgrade().GetFinalized(), Waited: m.GetWaited()}
+	if table.GetUpgrade() == nil {
+		table.Upgrade = &messages.Upgrade{}
+	}
+	table.Upgrade.Waited = m.GetWaited()
 	return advance(table), nil
 }
 
@@ -68,7 +72,7 @@ func supports(table *messages.Table, member *messages.Member) error {
 // program with another feature level.
 func restartUpgradeWait(table *messages.Table, before, after *messages.Member) {
 	if table.GetUpgrade().GetWaited() != 0 && ring.NewestLevel(before) != ring.NewestLevel(after) {
-		table.Upgrade = &messages.Upgrade{Finalized: table.GetUpgrade().GetFinalized()}
+		table.Upgrade.Waited = 0
 	}
 }
 

@@ -122,6 +122,17 @@ func WritableLevel(table *messages.Table) uint32 {
 	return table.GetLevel()
 }
 
+// FromStart reports whether a cluster has had the feature since its creation.
+func (f Feature) FromStart(table *messages.Table) bool { return f.At(FirstLevel(table)) }
+
+// FirstLevel returns the level that a cluster was created with; 0 if an earlier release has dropped that fact.
+func FirstLevel(table *messages.Table) uint32 {
+	if upgrade := table.GetUpgrade(); upgrade.GetFromStart() {
+		return upgrade.GetFinalized()
+	}
+	return table.GetUpgrade().GetFirst()
+}
+
 // InRun reports whether a workflow run has seen the feature's level. A new master may learn of a level later than
 // its predecessor did, so a run remembers level 4. It remembers no other level.
 func (f Feature) InRun(run interface{ GetLevel4() bool }) bool { return run.GetLevel4() && f.At(4) }

@@ -56,7 +56,7 @@ func tracesRejections(env *shared.Env) bool { return feature.ErasedRejections.Fi
 
 // mayHaveOldRejections reports whether the cluster, or the source of its backup, may have run at an earlier level.
 func mayHaveOldRejections(table *messages.Table) bool {
-	return !table.GetUpgrade().GetFromStart() || table.GetRestoredBackup() != ""
+	return !feature.ErasedRejections.FromStart(table) || table.GetRestoredBackup() != ""
 }
 
 // addNote adds a note to the open entry. It returns false if the partition is known to have that note.

@@ -42,7 +42,7 @@ func (lm *Limiter) knowsRate(limit *messages.PermitLimit, now int64) bool {
 	if !r.loaded {
 		return waited
 	}
-	if lm.node.Table().GetUpgrade().GetFromStart() {
+	if feature.RecordedPermits.FromStart(lm.node.Table()) {
 		return true
 	}
 	if !r.marked {
