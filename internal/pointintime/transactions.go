@@ -11,7 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
-// Transaction is a committed transaction.
+// Transaction is a committed transaction. A turn whose only atomic sends are subscriptions is none, because repairs leave
+// topics alone.
 type Transaction struct {
 	ID TransactionID
 	// Decided is the time of the last actor's turn. It is zero if the base backup has that turn, and Parts then lacks
@@ -19,6 +20,8 @@ type Transaction struct {
 	Decided time.Time
 	// Parts are in the order in which their handlers ran.
 	Parts []Part
+
+	onlySubscribes bool
 }
 
 // TransactionID identifies a transaction in all replays from one base backup.
@@ -72,17 +75,22 @@ func (o *openTransactions) add(t Turn) *Transaction {
 	}
 	if last {
 		tx.Decided = t.Time
+		tx.onlySubscribes = !slices.ContainsFunc(parts[1:], func(p Part) bool { return p.Actor.Kind != protocol.TopicKind })
 	}
 	tx.Parts[place] = parts[place]
 	if place == 0 {
 		o.end(first)
 	}
+	if tx.onlySubscribes {
+		return nil
+	}
 	return tx
 }
 
 func (o *openTransactions) end(first actors.ActorID) {
-	if tx := o.byFirst[first]; tx != nil {
-		delete(o.byFirst, first)
+	tx := o.byFirst[first]
+	delete(o.byFirst, first)
+	if tx != nil && !tx.onlySubscribes {
 		o.visit(tx)
 	}
 }

@@ -65,6 +65,9 @@ func (h *History) Before(position int) *Snapshot {
 // After returns the actor after the turn at a position.
 func (h *History) After(position int) *Snapshot { return h.Before(position + 1) }
 
+// Newest returns the actor after all turns.
+func (h *History) Newest() *Snapshot { return h.Before(len(h.turns)) }
+
 // Change describes the turn at a position.
 func (h *History) Change(position int) (Change, error) {
 	return h.Before(position).changeBy(h.turns[position])

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
@@ -134,6 +135,9 @@ func (p *repair) describeTurns(noun string, a action, parts []pointintime.Part, 
 	line := repairLine{Type: noun, Action: actionNames[a][0], Time: parts[len(parts)-1].Time.UTC(), Detail: detail}
 	var turns []string
 	for _, part := range parts {
+		if part.Actor.Kind == protocol.TopicKind { // its subscription stays
+			continue
+		}
 		line.Turns = append(line.Turns, turnLine{Actor: part.Actor.String(), Method: part.Method})
 		turns = append(turns, strings.TrimSpace(part.Actor.String()+" "+part.Method))
 	}

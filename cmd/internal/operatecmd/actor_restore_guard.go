@@ -17,7 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // restoreGuard keeps a restore of actors from splitting transactions unnoticed. The restore must include all actors of each
@@ -93,7 +92,7 @@ func (g *restoreGuard) before(ctx context.Context) error {
 	}
 	if g.refusal == nil && !r.split {
 		g.whole.plan.end = later.state.Reached
-		return g.whole.plan.load(ctx, later.archive, func(*messages.Turn) {})
+		return g.whole.load(ctx, later.archive, g.data)
 	}
 	g.close()
 	g.whole = nil

@@ -6,6 +6,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // wholeRestore restores actors that take part in transactions, and splits none, whether calls interfere or the command is
@@ -20,6 +22,22 @@ type wholeRestore struct {
 func (w *wholeRestore) close() {
 	w.plan.close()
 	w.newest.Close()
+}
+
+// load completes the plan. The backup decides which actors survive it.
+func (w *wholeRestore) load(ctx context.Context, archive *pointintime.Archive, saved *actordata.KindCopy) error {
+	if err := w.plan.load(ctx, archive, func(*messages.Turn) {}); err != nil {
+		return err
+	}
+	for a, err := range saved.Actors() {
+		if err != nil {
+			return err
+		}
+		if planned := w.plan.members[a.ID()]; planned != nil {
+			planned.survives = true
+		}
+	}
+	return nil
 }
 
 // keys iterates over the actors at the archive's end, and those that the plan may bring back. An error is the last element.
@@ -79,7 +97,7 @@ func (w *wholeRestore) write(ctx context.Context, p *repair, newest, saved *acto
 	if a.last == nil {
 		return w.patch(ctx, p, newest, saved)
 	}
-	current := a.history.Before(a.last.position)
+	current := a.last.afterUndo()
 	rest, err := actordata.Difference(current, saved)
 	if err != nil {
 		return repaired{key: saved.Key, err: err}

@@ -46,6 +46,8 @@ type plannedActor struct {
 	erasure *change
 	// first and last are the changes that this repair has undone first and last, or nil.
 	first, last *change
+	// existed says whether the actor exists before this run's steps, exists after those so far, and survives after the repair.
+	existed, exists, survives bool
 }
 
 // change is a turn that changed an actor.
@@ -68,6 +70,8 @@ type change struct {
 type undoStep struct {
 	changes                 []*change
 	selected, checked, done bool
+	// planned is set if the repair will try to undo the step.
+	planned bool
 	// obstacle says why the step stays.
 	obstacle string
 }
@@ -140,6 +144,7 @@ func (plan *undoPlan) load(ctx context.Context, archive *pointintime.Archive, jo
 		}
 	}
 	slices.SortStableFunc(plan.steps, func(a, b *undoStep) int { return b.changes[0].Time.Compare(a.changes[0].Time) })
+	plan.findSurvivors()
 	return nil
 }
 

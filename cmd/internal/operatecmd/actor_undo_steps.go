@@ -77,6 +77,7 @@ func (plan *undoPlan) undoStep(ctx context.Context, p *repair, step *undoStep) e
 	for _, c := range step.changes {
 		c.actor.first = cmp.Or(c.actor.first, c)
 		c.actor.last = c
+		c.actor.exists = c.afterUndo().Exists
 	}
 	switch tx := step.changes[0].transaction; {
 	case tx == nil:
@@ -93,7 +94,7 @@ func (plan *undoPlan) revert(ctx context.Context, p *repair, step *undoStep) (ob
 	changed := " changed again after " + clockText(plan.end)
 	patch := &actordata.JointPatch{Client: p.cluster, Options: p.options}
 	for _, c := range step.changes {
-		expected, err := patch.Add(ctx, c.actor.history.After(c.position), c.actor.history.Before(c.position), c.id)
+		expected, err := patch.Add(ctx, c.beforeUndo(), c.afterUndo(), c.id)
 		if err != nil {
 			return "", err
 		}
@@ -158,7 +159,7 @@ func (u *actorUndo) describePlanned(ctx context.Context, p *repair, id actors.Ac
 	case a.first == nil:
 		return repaired{action: unchanged, detail: "an earlier repair has put it back"}
 	}
-	d := &actordata.Damage{Newest: a.history.After(a.first.position), Before: a.history.Before(a.last.position)}
+	d := &actordata.Damage{Newest: emptyIfAbsent(a.history.After(a.first.position), a.existed), Before: a.last.afterUndo()}
 	result, err := actordata.Difference(d.Newest, d.Before)
 	done := describeUndo(ctx, p, d, result, err)
 	if overwritten > 0 {

@@ -320,6 +320,9 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 	if selected {
 		f.countEffects(t.Turn)
 	}
+	if selected && len(turnview.RelationChanges(t.Turn)) > 0 { // the repair must say that these stay
+		f.changed[part.Method] = true
+	}
 	if !protocol.ChangesData(t.Turn) {
 		return nil
 	}
