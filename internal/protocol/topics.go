@@ -10,6 +10,9 @@ import (
 // SubscribersBucket has a topic's messages.TopicBlock rows.
 const SubscribersBucket = "topic-subscribers"
 
+// MessagesBucket has a topic's messages.TopicMessage rows.
+const MessagesBucket = "topic-messages"
+
 // The methods of a topic that other packages use.
 const (
 	TopicSubscribe   = "Subscribe"

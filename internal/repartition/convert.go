@@ -172,6 +172,9 @@ func (c *conversion) bucket(row *messages.Row, p *rows.Parsed) error {
 	if p.Kind == actors.SubscriptionKind {
 		return c.cursorEntry(row, p)
 	}
+	if p.Kind == protocol.TopicKind && p.Name == protocol.MessagesBucket {
+		return c.topicMessage(row, p)
+	}
 	return c.move(row, p)
 }
 
@@ -229,28 +232,46 @@ func (c *conversion) rejectionNotes(client string, s *messages.SessionRow) {
 	}
 }
 
-func answered(s *messages.SessionRow, sequence uint64) bool {
-	return slices.ContainsFunc(s.GetAnswers(), func(a *messages.Answer) bool { return a.GetSequence() == sequence })
+func answered(s *messages.SessionRow, sequence uint64) bool { return answerTo(s, sequence) != nil }
+
+// answerTo returns a stored answer, or nil.
+func answerTo(s *messages.SessionRow, sequence uint64) *messages.Answer {
+	for _, a := range s.GetAnswers() {
+		if a.GetSequence() == sequence {
+			return a
+		}
+	}
+	return nil
 }
 
-// send numbers an undelivered send in its new stream. The sends between two actors were in one stream,
-// and its rows are sorted by number, so their order stays.
+// send keeps a send unless its receiver has it.
 func (c *conversion) send(_ *messages.Row, p *rows.Parsed) error {
 	s, _ := p.Value.(*messages.Send)
 	if s.GetKind() == actors.SubscriptionKind {
 		return nil // the new cursors have the catalog's definitions
 	}
-	if stream := c.survey.sources[p.Partition].streams[c.old]; p.Number < stream.GetLowWater() || answered(stream, p.Number) {
-		return nil // only its confirmation is missing
+	stream := c.survey.sources[p.Partition].streams[c.old]
+	switch answer := answerTo(stream, p.Number); {
+	case p.Number < stream.GetLowWater(), answer.GetRejection() != nil:
+		return nil // the sender knows the outcome, or gets it with a send
+	case answer != nil, c.causes[sendID{c.old, p.Partition, p.Number}]:
+		return c.receipt(s)
+	case isTopicErasure(s):
+		if err := renumberErasure(s); err != nil {
+			return err
+		}
 	}
-	if c.causes[sendID{c.old, p.Partition, p.Number}] {
-		return nil // its turn is prepared and committed
-	}
+	c.report.Sends++
+	return c.enqueue(s)
+}
+
+// enqueue numbers a send in its new stream. The sends between two actors were in one stream, and its rows are sorted by
+// number, so their order stays.
+func (c *conversion) enqueue(s *messages.Send) error {
 	t, err := c.targetOf(s.GetFromKind(), s.GetFromKey())
 	if err != nil {
 		return err
 	}
-	c.report.Sends++
 	s.Partition = ring.Partition(s.GetKind(), s.GetKey(), uint32(c.to))
 	t.sends[s.GetPartition()]++
 	s.Sequence = t.sends[s.GetPartition()]

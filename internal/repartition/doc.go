@@ -8,6 +8,7 @@
 //	index                  stays ready if it is ready in all overlapping partitions, else is built again
 //	task                   gets a new number and keeps its public ID
 //	send                   is dropped if its receiver has it, else gets a new number, in order
+//	message of a topic     gets a send number below those of the new streams; see topics.go
 //	session of sends       is dropped, because all streams start again; also that of atomic sends
 //	prepared turn          follows the actor's key if it is committed, else is dropped; see transactions.go
 //	other session          names no actor, so it is copied to every overlapping partition, with a note for erasures

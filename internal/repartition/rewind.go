@@ -30,6 +30,7 @@ func (s *Survey) Lead() time.Duration {
 //	task             waits no longer for its next attempt
 //	session          ages from that date
 //	prepared turn    ages from that date; its timers follow the same rule as stored ones
+//	relations        keep the time that is left of their leases, grace periods and probes
 //
 // All other times stay, so that no timer fires before the time that its actor has stored. The same
 // backup always gives the same chunks.
@@ -91,10 +92,13 @@ func (r *Rewind) convert(row *messages.Row, locked lockedTimers) ([]*messages.Ro
 	}
 	var due []*messages.Row
 	id := actors.ActorID{Kind: p.Kind, Key: p.Key}
+	if p.Sort == "bucket" {
+		return r.entryRow(id, p.Name, row)
+	}
 	switch v := p.Value.(type) {
 	case *messages.TimerChange:
-		if err := r.restart(id, v.GetTimer()); err != nil {
-			return nil, fmt.Errorf("timer %q of %s: %w", p.Name, id, err)
+		if err := r.timer(id, v, true); err != nil {
+			return nil, err
 		}
 		due = append(due, &messages.Row{Key: rows.RelativeKey(rows.DueKey(0, v.GetTimer().GetDue(), id, p.Name))})
 		if r.survey.decisions.Locks(id) {
@@ -107,8 +111,13 @@ func (r *Rewind) convert(row *messages.Row, locked lockedTimers) ([]*messages.Ro
 		}
 		for _, c := range v.GetTurn().GetTimers() {
 			c.WasDue = locked[timerID{id, c.GetName()}] // the change must find the timer's row in the queue
-			if err := r.restart(id, c.GetTimer()); err != nil {
-				return nil, fmt.Errorf("timer %q of %s: %w", c.GetName(), id, err)
+			if err := r.timer(id, c, c.GetWasDue() == 0); err != nil {
+				return nil, err
+			}
+		}
+		for _, w := range v.GetTurn().GetBuckets() {
+			if err := r.entry(id, w); err != nil {
+				return nil, err
 			}
 		}
 	case *messages.Work:
@@ -124,13 +133,40 @@ func (r *Rewind) convert(row *messages.Row, locked lockedTimers) ([]*messages.Ro
 	return append(due, &messages.Row{Key: row.GetKey(), Value: value}), err
 }
 
-// restart moves a periodic timer back, unless it waits for a start that is more than a period away.
-func (r *Rewind) restart(id actors.ActorID, t *messages.Timer) error {
+// lead returns how far an actor's time goes back.
+func (r *Rewind) lead(id actors.ActorID) int64 {
 	was := r.survey.sources[ring.Partition(id.Kind, id.Key, uint32(len(r.survey.sources)-1))].applied.GetTime()
+	return max(was-r.to, 0)
+}
+
+// timer converts a timer. counts is false for a change to one that was counted already.
+func (r *Rewind) timer(id actors.ActorID, c *messages.TimerChange, counts bool) error {
+	t := c.GetTimer()
 	due := t.GetDue()
-	if was <= r.to || due <= r.to {
+	lead := r.lead(id)
+	if t != nil && isHiddenTimer(id.Kind, c) {
+		t.Due -= lead
 		return nil
 	}
+	if lead == 0 || due <= r.to {
+		return nil
+	}
+	if err := r.restart(t, r.to+lead); err != nil {
+		return fmt.Errorf("timer %q of %s: %w", c.GetName(), id, err)
+	}
+	switch {
+	case !counts:
+	case t.GetDue() < due:
+		r.restarted.Add(1)
+	default:
+		r.kept.Add(1)
+	}
+	return nil
+}
+
+// restart moves a periodic timer back from its actor's former time, unless it waits for a start that is more than a period away.
+func (r *Rewind) restart(t *messages.Timer, was int64) error {
+	due := t.GetDue()
 	switch every := t.GetEvery(); {
 	case t.GetCron() != "":
 		schedule, err := cron.ParseStored(t.GetCron(), t.GetZone())
@@ -142,11 +178,6 @@ func (r *Rewind) restart(id actors.ActorID, t *messages.Timer) error {
 		}
 	case every > 0 && due-every <= was:
 		t.Due -= (due - r.to - 1) / every * every
-	}
-	if t.GetDue() < due {
-		r.restarted.Add(1)
-	} else {
-		r.kept.Add(1)
 	}
 	return nil
 }

@@ -8,6 +8,26 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// rewind rewinds a backup with one partition.
+func (m *memory) rewind(t *testing.T) (*memory, *Survey, *Rewind) {
+	survey := NewSurvey(m)
+	verify(t, survey)
+	rewind := survey.Rewind()
+	out := newMemory(1)
+	convert := rewind.Converter()
+	err := m.Chunks(1, func(c *messages.BackupChunk) error {
+		c, err := convert(c)
+		out.rows[1] = append(out.rows[1], c.GetRows()...)
+		out.applied[1] = c.GetApplied()
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	verify(t, out)
+	return out, survey, rewind
+}
+
 func TestRewind(t *testing.T) {
 	const minute, day = int64(time.Minute), int64(24 * time.Hour)
 	date := time.Date(2030, 1, 10, 12, 0, 0, 0, time.UTC).UnixNano()
@@ -31,21 +51,7 @@ func TestRewind(t *testing.T) {
 	}
 	in.put(1, rows.WorkKey(0, 1), &messages.Work{Id: 1, Kind: id.Kind, Key: id.Key, State: &messages.TaskState{RetryAt: was + minute}})
 	in.applied[1].LastWork = 1
-	survey := NewSurvey(in)
-	verify(t, survey)
-	rewind := survey.Rewind()
-	out := newMemory(1)
-	convert := rewind.Converter()
-	err := in.Chunks(1, func(c *messages.BackupChunk) error {
-		c, err := convert(c)
-		out.rows[1] = append(out.rows[1], c.GetRows()...)
-		out.applied[1] = c.GetApplied()
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	verify(t, out)
+	out, survey, rewind := in.rewind(t)
 	if restarted, kept := rewind.Timers(); survey.Lead() != 48*time.Hour ||
 		out.applied[1].GetTime() != date || restarted != 2 || kept != 3 {
 		t.Errorf("lead %v, time %d, %d timers restarted, %d kept", survey.Lead(), out.applied[1].GetTime(), restarted, kept)

@@ -43,6 +43,8 @@ type source struct {
 	catalog       *messages.SubscriptionCatalog
 	cursors       map[uint64]*messages.SubscriptionCursor
 	timers, tasks uint64
+	// erasedBelow has the send numbers of the erasures that are under way in topics.
+	erasedBelow map[publisher]uint64
 	// problem is why the partition can't be converted.
 	problem error
 }
@@ -62,7 +64,7 @@ func NewSurvey(from Source) *Survey {
 func (s *Survey) Chunks(partition uint64, visit func(*messages.BackupChunk) error) error {
 	notes := &source{
 		streams: map[uint64]*messages.SessionRow{}, kinds: map[string]bool{}, indexes: map[indexID]*messages.IndexRow{},
-		lastEvent: map[string]uint64{}, cursors: map[uint64]*messages.SubscriptionCursor{},
+		lastEvent: map[string]uint64{}, cursors: map[uint64]*messages.SubscriptionCursor{}, erasedBelow: map[publisher]uint64{},
 	}
 	err := s.Source.Chunks(partition, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
@@ -104,20 +106,29 @@ func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 		s.events++
 		s.lastEvent[p.Kind] = s.events
 	case *messages.TimerChange:
-		if !protocol.IsHiddenKind(p.Kind) && !protocol.IsRelationTimer(v.GetName()) { // users know nothing of these
+		if !isHiddenTimer(p.Kind, v) {
 			s.timers++
+		}
+	case *messages.Send:
+		if isTopicErasure(v) {
+			return s.addTopicErasure(v)
 		}
 	case *messages.Work:
 		s.tasks++
 	case *messages.PreparedTurn:
 		s.tasks += uint64(len(v.GetTurn().GetWorks()))
 		for _, c := range v.GetTurn().GetTimers() {
-			if c.GetWasDue() == 0 { // a new one
+			if c.GetWasDue() == 0 && !isHiddenTimer(p.Kind, c) { // a new one
 				s.timers++
 			}
 		}
 	}
 	return nil
+}
+
+// isHiddenTimer reports whether a timer maintains topics, watches or members. Users know nothing of those.
+func isHiddenTimer(kind string, c *messages.TimerChange) bool {
+	return protocol.IsHiddenKind(kind) || protocol.IsRelationTimer(c.GetName())
 }
 
 func (s *source) addSubscription(row *messages.ActorRow) error {

@@ -85,6 +85,17 @@ func encode(m proto.Message) ([]byte, error) {
 	return data, nil
 }
 
+// edit changes an encoded message.
+func edit[M proto.Message](data []byte, change func(M)) ([]byte, error) {
+	var none M
+	m := none.ProtoReflect().Type().New().Interface().(M)
+	if err := proto.Unmarshal(data, m); err != nil {
+		return nil, fmt.Errorf("decode %T: %w", m, err)
+	}
+	change(m)
+	return encode(m)
+}
+
 func (t *target) add(row *messages.Row) error {
 	t.buffer = append(t.buffer, row)
 	t.bytes += len(row.GetKey()) + len(row.GetValue()) + rowOverhead

@@ -43,7 +43,7 @@ const (
 
 var (
 	// stored is keyed by the messages' numbers.
-	stored = actors.NewBucket[*messages.TopicMessage]("topic-messages")
+	stored = actors.NewBucket[*messages.TopicMessage](protocol.MessagesBucket)
 
 	resume   = command[*emptypb.Empty](protocol.TopicContinue)
 	erase    = command[*messages.TopicErasure](protocol.TopicErase)
