@@ -97,11 +97,14 @@ func (w *World) Deliver() (Delivery, bool) {
 // nextSend returns the send to deliver next. Sends between the same two actors keep their
 // order.
 func (w *World) nextSend() *Send {
-	type pair struct{ from, to actors.ActorID }
+	type pair struct {
+		from, to   actors.ActorID
+		departures bool
+	}
 	var next *Send
 	behind := map[pair]bool{}
 	for _, s := range w.sends {
-		p := pair{s.From, s.To}
+		p := pair{s.From, s.To, protocol.IsOfDepartures(s.Method, s.CorrelationID)}
 		if w.behaviors[s.To.Kind] == nil || behind[p] {
 			continue
 		}

@@ -218,7 +218,12 @@ func (c *coordinator) full(node string, r *call.Request) bool {
 
 // skipsQueue reports whether a locked actor or an admitted command waits for a request. The requests in flight may wait for
 // those, so such a request never waits for them. Their number is bounded, because the command has passed the limits.
+//
+// Nor do a node's calls for its lease and members wait. It has at most one for each.
 func skipsQueue(r *call.Request) bool {
+	if c := r.Call; c.GetKind() == protocol.LeaseKind || (c.GetCause() == nil && protocol.IsRelationMethod(c.GetMethod())) {
+		return true
+	}
 	switch r.Call.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_Unlock, *messages.Question_Hurry, *messages.Question_EnterGate, *messages.Question_LeaveGate:
 		return true

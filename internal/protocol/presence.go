@@ -65,6 +65,11 @@ func IsDeparture(s *messages.Send) bool {
 	return strings.HasPrefix(s.GetCorrelationId(), DeparturePrefix)
 }
 
+// IsOfDepartures reports whether a send is a departure, or follows some. These sends keep their order only among themselves.
+func IsOfDepartures(method, correlationID string) bool {
+	return method == AfterDeparturesMethod || strings.HasPrefix(correlationID, DeparturePrefix)
+}
+
 // NotMember is the error of a request for a member that the actor does not have.
 const NotMember = "the client is no longer a member, or has another connection"
 

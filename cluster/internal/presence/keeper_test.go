@@ -16,8 +16,9 @@ type script struct {
 	t     *testing.T
 	table *messages.Table
 	// open has the calls in flight, by method.
-	open  map[string]func(*messages.Reply)
-	ended []messages.Code
+	open   map[string]func(*messages.Reply)
+	ended  []messages.Code
+	rights *actors.Rights
 }
 
 // join returns a keeper with one member, whose join is in flight.
@@ -26,7 +27,7 @@ func join(t *testing.T) (*script, *Member) {
 	submit := func(c *messages.Call, done func(*messages.Reply)) { s.open[cmp.Or(c.GetMethod(), "fence")] = done }
 	s.Keeper = NewKeeper(Config{Submit: submit, Table: func() *messages.Table { return s.table }, Random: func() uint64 { return 7 }})
 	m, err := s.Join(Join{
-		Call: &messages.Call{Method: "Join"}, Submit: submit, Joined: func(*actors.Rights) {},
+		Call: &messages.Call{Method: "Join"}, Submit: submit, Joined: func(r *actors.Rights) { s.rights = r },
 		Ended: func(r *messages.Reply) { s.ended = append(s.ended, r.GetCode()) },
 	})
 	if err != nil {
@@ -75,6 +76,28 @@ func TestJoinInDoubtIsFencedBeforeItsEnd(t *testing.T) {
 	s.pass(2)
 	if len(s.open) > 0 || !slices.Equal(s.ended, []messages.Code{actors.CodeUnavailable}) {
 		t.Errorf("the idle keeper calls %v, and the member ended with %v", s.open, s.ended)
+	}
+}
+
+func TestMemberHasNoRightsWhileTheirChangeIsUnreadable(t *testing.T) {
+	s, m := join(t)
+	reply := func(method string, payload []byte) {
+		done := s.open[method]
+		clear(s.open)
+		done(&messages.Reply{Code: actors.CodeOK, Payload: payload})
+	}
+	rights := encode(&actors.Rights{Listen: []string{"Shout"}})
+	reply("Join", rights)
+	s.pass(1)
+	reply(protocol.LeaseRenew, encode(&messages.LeaseChanges{Subjects: []uint64{m.number}}))
+	s.answer(protocol.RightsMethod, actors.CodeOverloaded)
+	if len(s.rights.GetListen()) > 0 {
+		t.Errorf("the member keeps %v", s.rights)
+	}
+	s.renew()
+	reply(protocol.RightsMethod, rights)
+	if len(s.rights.GetListen()) == 0 {
+		t.Error("the member does not get its rights back")
 	}
 }
 

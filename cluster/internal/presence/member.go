@@ -39,6 +39,8 @@ type Member struct {
 	stage stage
 	// busy is set during a call or a pause. stale means that the rights may have changed.
 	busy, stale bool
+	// granted is set while the connection has rights from the actor.
+	granted bool
 	// reason is set once the attachment is to end, and reported once Join.Ended was called.
 	reason   actorpb.Departure_Reason
 	reported bool
@@ -179,8 +181,17 @@ func (m *Member) rechecked(r *messages.Reply) {
 	case protocol.IsNotMember(r):
 		m.finish(r)
 	default:
+		m.suspend()
 		m.stale = true
 		m.pause()
+	}
+}
+
+// suspend takes all rights from a member whose new ones can't be read. Its actor may have muted or dismissed it.
+func (m *Member) suspend() {
+	if m.granted && m.reason == 0 {
+		m.granted = false
+		m.keeper.unlocked = append(m.keeper.unlocked, func() { m.join.Joined(&actors.Rights{}) })
 	}
 }
 
@@ -192,6 +203,7 @@ func (m *Member) grant(r *messages.Reply) {
 	}
 	rights := &actors.Rights{}
 	if m.reason == 0 && proto.Unmarshal(r.GetPayload(), rights) == nil {
+		m.granted = true
 		m.keeper.unlocked = append(m.keeper.unlocked, func() { m.join.Joined(rights) })
 	}
 }

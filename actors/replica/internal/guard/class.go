@@ -1,8 +1,6 @@
 package guard
 
 import (
-	"strings"
-
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -24,9 +22,10 @@ const (
 	HiddenCall                    // a node renews its lease; the master passes on receipts
 	AtomicSend                    // part of a transaction
 	Send                          // including a topic's message and a notice
-	Departure                     // of a member
+	Departure                     // of a member, or the cleanup behind it
 	UpkeepSend                    // a watch, a probe, the expiry of a lease
-	HiddenSend                    // any send to a topic or lease
+	HiddenSend                    // to a topic, unless it is a ControlSend
+	ControlSend                   // to a lease, the end of a subscription, or a step of an erasure
 	Timer                         // including an expiry
 	UpkeepTimer                   // ends grace periods, and the state "failing"
 	HiddenTimer                   // probes subscribers, or ends a lease
@@ -42,9 +41,9 @@ const (
 	queries       = Query | LiveQuery | Ask
 	writes        = turns &^ queries
 	calls         = Command | Deletion | Repair | UpkeepCall | HiddenCall
-	sends         = Send | Departure | UpkeepSend | HiddenSend
+	sends         = Send | Departure | UpkeepSend | HiddenSend | ControlSend
 	timers        = Timer | UpkeepTimer | HiddenTimer | Discard
-	hidden        = HiddenCall | HiddenSend | HiddenTimer
+	hidden        = HiddenCall | HiddenSend | ControlSend | HiddenTimer
 	// stateless turns run no handler. They are the way out for an actor that can't be activated.
 	stateless = Deletion | Repair | UpkeepCall | UpkeepSend | UpkeepTimer | Discard
 )
@@ -67,12 +66,14 @@ func OfCall(c *messages.Call) Class {
 // OfSend returns the class of a send to an actor of a kind.
 func OfSend(kind, method, correlationID string) Class {
 	switch {
+	case protocol.IsOfDepartures(method, correlationID):
+		return Departure
 	case protocol.IsRelationMethod(method):
 		return UpkeepSend
-	case protocol.IsHiddenKind(kind):
+	case kind == protocol.TopicKind && method != protocol.TopicUnsubscribe && method != protocol.TopicErase:
 		return HiddenSend
-	case strings.HasPrefix(correlationID, protocol.DeparturePrefix):
-		return Departure
+	case protocol.PropertiesOf(kind).Reserved:
+		return ControlSend
 	}
 	return Send
 }

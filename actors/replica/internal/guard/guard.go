@@ -2,6 +2,9 @@
 // outbox and its timers detect each condition, and ask the table whom it concerns. shared.Mode says when a master serves.
 //
 // A refused call returns to its caller. A refused send, timer or step of a task is retried.
+//
+// A guard against users' work does not hold the runtime's own: departures, rights, probes, leases, deletions and erasures. That
+// work is bounded, and often ends the trouble.
 package guard
 
 // Guard is a reason why a turn waits or is refused.
@@ -10,6 +13,9 @@ type Guard uint8
 // The guards, in the order in which a turn meets them.
 const (
 	Pause Guard = iota
+	TimerSlots
+	SendWindow
+	BusyReceiver
 	SendOrder
 	FullDisk
 	RequestMemory
@@ -37,7 +43,7 @@ type rule struct {
 	reason, releasedBy string
 	appliesTo          Class
 	// overtakenBy are the later turns of the same actor that may run first. A refused turn has left, so all may, as far as
-	// SendOrder allows.
+	// SendOrder allows. The classes that are in both sets have a lane of their own, and wait only for each other.
 	overtakenBy Class
 }
 
@@ -45,19 +51,38 @@ var table = [Count]rule{
 	Pause: {
 		reason:      "waits while timers are paused",
 		releasedBy:  "an operator",
+		appliesTo:   Timer | Discard,
+		overtakenBy: turns &^ (Timer | Discard),
+	},
+	TimerSlots: {
+		reason:      "waits while many timers of its actor or kind fire",
+		releasedBy:  "the end of their turns",
 		appliesTo:   timers,
-		overtakenBy: turns &^ timers,
+		overtakenBy: turns&^timers | UpkeepTimer,
+	},
+	SendWindow: {
+		reason:      "waits because it is too far ahead of the oldest undelivered send between two partitions",
+		releasedBy:  "the outbox, once that send has ended",
+		appliesTo:   Send | HiddenSend,
+		overtakenBy: turns &^ (Send | HiddenSend),
+	},
+	BusyReceiver: {
+		reason:      "waits because its actor has refused a send, or has many in flight",
+		releasedBy:  "the outbox, after a pause or a reply",
+		appliesTo:   sends,
+		overtakenBy: turns &^ (Send | HiddenSend),
 	},
 	SendOrder: {
-		reason:      "waits for an earlier send between the same two actors",
-		releasedBy:  "the outbox, once that send is delivered, given up or discarded",
-		appliesTo:   sends,
-		overtakenBy: turns &^ sends,
+		reason:     "waits for an earlier send between the same two actors",
+		releasedBy: "the outbox, once that send is delivered, given up or discarded",
+		appliesTo:  sends,
+		// A probe reports that the messages before it have ended, and a watch follows the send that creates its actor.
+		overtakenBy: turns&^sends | Departure,
 	},
 	FullDisk: {
 		reason:      "is refused on a full disk, unless its kind has WritesToFullDisk",
 		releasedBy:  "an operator who frees space",
-		appliesTo:   writes &^ (Deletion | Discard),
+		appliesTo:   writes &^ (Deletion | Discard | UpkeepCall | ControlSend),
 		overtakenBy: turns,
 	},
 	RequestMemory: {
@@ -70,7 +95,8 @@ var table = [Count]rule{
 		reason:     "is refused while its partition has too many pending requests",
 		releasedBy: "the ledger, as it answers them",
 		// The pending requests may wait for an ask or an atomic send. Live queries, timers and tasks have their own limits.
-		appliesTo:   Question | Query | calls | sends,
+		// Deletions and probes come in any number, and are retried.
+		appliesTo:   Question | Query | Command | Deletion | Repair | Send | UpkeepSend | HiddenSend,
 		overtakenBy: turns,
 	},
 	TopicPace: {
@@ -83,14 +109,14 @@ var table = [Count]rule{
 		reason:     "is refused while its actor has too many undelivered sends",
 		releasedBy: "the outbox, as it delivers them",
 		// If it applied to sends, two actors could block each other forever.
-		appliesTo:   calls,
+		appliesTo:   Command,
 		overtakenBy: turns,
 	},
 	Quarantine: {
-		reason:     "is refused because the same request has repeatedly panicked or timed out",
+		reason:     "is refused because the same caller's same request has repeatedly panicked or timed out",
 		releasedBy: "time, a watcher's repair, or an erasure",
 		// Sends, timers and tasks become failing work instead.
-		appliesTo:   calls,
+		appliesTo:   Command | Repair,
 		overtakenBy: turns,
 	},
 	Deadline: {
@@ -115,12 +141,12 @@ var table = [Count]rule{
 		reason:      "waits while an earlier timer, or an earlier send of its sender, waits for answers",
 		releasedBy:  "asks.resume",
 		appliesTo:   sends | timers,
-		overtakenBy: turns &^ (sends | timers),
+		overtakenBy: turns&^(sends|timers) | Departure | UpkeepTimer,
 	},
 	Backoff: {
 		reason:      "is refused after its actor's panics or timeouts, unless a watcher sent it or an operator discards it",
 		releasedBy:  "time, or a watcher's repair",
-		appliesTo:   turns &^ stateless,
+		appliesTo:   turns &^ (stateless | Departure), // a failing departure has its own pauses
 		overtakenBy: turns,
 	},
 	Crowd: {

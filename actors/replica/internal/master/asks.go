@@ -34,7 +34,10 @@ type asks struct {
 }
 
 // sequence identifies turns that keep their order: the sends between two actors, or the timers of one.
-type sequence struct{ actor, from actors.ActorID }
+type sequence struct {
+	actor actors.ActorID
+	lane  turnLane
+}
 
 // askWait is one wait of a turn.
 type askWait struct {
@@ -56,7 +59,7 @@ const (
 var askedCause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
 
 func (t *turn) sequence() (sequence, bool) {
-	return sequence{t.actor(), t.From()}, t.subjectTo(guard.AskOrder)
+	return sequence{t.actor(), t.lane(guard.AskOrder)}, t.subjectTo(guard.AskOrder)
 }
 
 // wait sets a turn aside, and starts its queries. seed is that of its handler's run.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
@@ -39,20 +38,19 @@ func (f *firing) ticked(now int64) {
 	f.declarations.ticked()
 	if f.paused() {
 		f.pausedAt = f.env.Tick
-		return
 	}
+	f.queue.SetPaused(f.paused())
 	if err := f.queue.Tick(now); err != nil && !rows.IsDamage(err) { // after damage, a later tick reads them
 		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
 	}
 }
 
-func (f *firing) paused() bool {
-	return f.env.Paused(protocol.PauseTimers) && guard.Pause.AppliesTo(guard.Timer)
-}
+func (f *firing) paused() bool { return f.env.Paused(protocol.PauseTimers) }
 
 // fireReady fires the timers that have their slots, as far as the node's throttle allows.
 func (f *firing) fireReady() {
-	if !f.queue.HasReady() || f.paused() {
+	f.queue.SetPaused(f.paused())
+	if !f.queue.HasReady() {
 		return
 	}
 	take := f.quota.Take

@@ -40,6 +40,14 @@ func (t *turn) subjectTo(g guard.Guard) bool { return g.AppliesTo(t.class()) }
 
 func (t *turn) mayOvertake(g guard.Guard) bool { return g.OvertakenBy(t.class()) }
 
+// turnLane identifies the turns of an actor that a guard keeps in order.
+type turnLane struct {
+	from      actors.ActorID
+	overtakes bool
+}
+
+func (t *turn) lane(g guard.Guard) turnLane { return turnLane{t.From(), t.mayOvertake(g)} }
+
 // queueSubjectTo reports whether a guard applies to any of an actor's queued turns.
 func (a *activation) queueSubjectTo(g guard.Guard) bool {
 	return slices.ContainsFunc(a.queue, func(t *turn) bool { return t.subjectTo(g) })

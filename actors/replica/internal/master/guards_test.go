@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -18,31 +19,34 @@ import (
 )
 
 // guardCells has a column for each class, in the order of their declaration: the question, three queries, five calls, the
-// atomic send, four sends, four timers, and the step of a task.
+// atomic send, five sends, four timers, and the step of a task.
 var guardCells = [guard.Count]struct {
 	applies, overtakes string
 	// holds brings about the guard's condition, and reports whether the master then holds or refuses the turn.
 	holds func(guardCell) bool
 }{
-	guard.Pause:            {". ... ..... . .... xxxx .", ". xxx xxxxx x xxxx .... x", guardCell.pause},
-	guard.SendOrder:        {". ... ..... . xxxx .... .", ". xxx xxxxx x .... xxxx x", guardCell.sendOrder},
-	guard.FullDisk:         {". ... x.xxx x xxxx xxx. x", ". xxx xxxxx x xxxx xxxx x", guardCell.fullDisk},
-	guard.RequestMemory:    {"x x.x xxxxx x xxxx .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.requestMemory},
-	guard.QueuedRequests:   {"x x.. xxxxx . xxxx .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.queuedRequests},
-	guard.TopicPace:        {". ... ..... . ...x .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.topicPace},
-	guard.UndeliveredSends: {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.undeliveredSends},
-	guard.Quarantine:       {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.quarantine},
-	guard.Deadline:         {". ... xxxxx . .... .... .", ". xxx xxxxx x xxxx xxxx x", guardCell.deadline},
-	guard.Busy:             {". xxx xxxxx x xxxx xxxx x", ". xxx ..... . .... .... .", guardCell.busy},
-	guard.Transaction:      {". xxx xxxxx x xxxx xxxx x", ". xxx ..... x .... .... .", guardCell.transaction},
-	guard.AskOrder:         {". ... ..... . xxxx xxxx .", ". xxx xxxxx x .... .... x", guardCell.askOrder},
-	guard.Backoff:          {". xxx x...x x xx.x x.x. x", ". xxx xxxxx x xxxx xxxx x", guardCell.backoff},
-	guard.Crowd:            {". xxx xxxxx . xxxx xxxx x", ". xxx xxxxx x .... xxxx x", guardCell.crowd},
-	guard.TaskLoading:      {". ... xxxxx x xxxx xxxx x", ". ... ..... . .... .... .", guardCell.taskLoading},
-	guard.StateLoading:     {". xxx xxxxx x xxxx xxxx x", ". ... ..... . .... .... .", guardCell.stateLoading},
-	guard.ReadLock:         {". ... xxxxx x xxxx xxxx x", ". xxx ..... . .... .... .", guardCell.readLock},
-	guard.Unreadable:       {". xxx x...x x xx.x x.x. x", ". xxx xxxxx x xxxx xxxx x", guardCell.unreadable},
-	guard.EffectMemory:     {". ... xxxx. x xxx. xx.x x", ". xxx xxxxx x xxxx xxxx x", guardCell.effectMemory},
+	guard.Pause:            {". ... ..... . ..... x..x .", ". xxx xxxxx x xxxxx .xx. x", guardCell.pause},
+	guard.TimerSlots:       {". ... ..... . ..... xxxx .", ". xxx xxxxx x xxxxx .x.. x", guardCell.timerSlots},
+	guard.SendWindow:       {". ... ..... . x..x. .... .", ". xxx xxxxx x .xx.x xxxx x", guardCell.sendWindow},
+	guard.BusyReceiver:     {". ... ..... . xxxxx .... .", ". xxx xxxxx x .xx.x xxxx x", guardCell.busyReceiver},
+	guard.SendOrder:        {". ... ..... . xxxxx .... .", ". xxx xxxxx x .x... xxxx x", guardCell.sendOrder},
+	guard.FullDisk:         {". ... x.x.x x xxxx. xxx. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.fullDisk},
+	guard.RequestMemory:    {"x x.x xxxxx x xxxxx .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.requestMemory},
+	guard.QueuedRequests:   {"x x.. xxx.. . x.xx. .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.queuedRequests},
+	guard.TopicPace:        {". ... ..... . ...x. .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.topicPace},
+	guard.UndeliveredSends: {". ... x.... . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.undeliveredSends},
+	guard.Quarantine:       {". ... x.x.. . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.quarantine},
+	guard.Deadline:         {". ... xxxxx . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.deadline},
+	guard.Busy:             {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.busy},
+	guard.Transaction:      {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... x ..... .... .", guardCell.transaction},
+	guard.AskOrder:         {". ... ..... . xxxxx xxxx .", ". xxx xxxxx x .x... .x.. x", guardCell.askOrder},
+	guard.Backoff:          {". xxx x...x x x..xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.backoff},
+	guard.Crowd:            {". xxx xxxxx . xxxxx xxxx x", ". xxx xxxxx x ..... xxxx x", guardCell.crowd},
+	guard.TaskLoading:      {". ... xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.taskLoading},
+	guard.StateLoading:     {". xxx xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.stateLoading},
+	guard.ReadLock:         {". ... xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.readLock},
+	guard.Unreadable:       {". xxx x...x x xx.xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.unreadable},
+	guard.EffectMemory:     {". ... xxxx. x xxx.. xx.x x", ". xxx xxxxx x xxxxx xxxx x", guardCell.effectMemory},
 }
 
 func TestEachCellOfTheGuards(t *testing.T) {
@@ -102,7 +106,7 @@ func (f *fixture) turnOf(class guard.Class) *turn {
 		c.Cause = askedCause
 	case guard.AtomicSend:
 		c.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}}
-	case guard.Send, guard.Departure, guard.UpkeepSend, guard.HiddenSend:
+	case guard.Send, guard.Departure, guard.UpkeepSend, guard.HiddenSend, guard.ControlSend:
 		c.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}}
 	case guard.Timer, guard.UpkeepTimer, guard.HiddenTimer, guard.Discard:
 		c.Cause = &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}
@@ -128,6 +132,8 @@ func (f *fixture) turnOf(class guard.Class) *turn {
 		d.CorrelationId = protocol.DeparturePrefix
 	case guard.HiddenCall, guard.HiddenTimer:
 		c.Kind = protocol.TopicKind
+	case guard.ControlSend:
+		c.Kind, c.Method = protocol.TopicKind, protocol.TopicErase
 	case guard.HiddenSend:
 		c.Kind, c.Method = protocol.TopicKind, protocol.TopicContinue
 	}
@@ -153,11 +159,48 @@ func (c guardCell) staysQueued() bool {
 	return slices.Contains(c.act.queue, c.turn)
 }
 
+// timerWaits queues a timer of the actor, and reports whether it can't fire.
+func (c guardCell) timerWaits(name string) bool {
+	q := c.firing.queue
+	q.Enqueue(&timers.Due{Hint: timers.Hint{Actor: c.act.ID, Name: name}})
+	return !q.HasReady() || q.TakeReady().Name != name
+}
+
 func (c guardCell) pause() bool {
-	c.env.Cfg.Table = func() *messages.Table {
-		return &messages.Table{PausedWork: &messages.PausedWork{Classes: []string{protocol.PauseTimers}}}
+	c.firing.queue.SetPaused(true)
+	return c.turn.Fired != nil && c.timerWaits(c.turn.Fired.GetName())
+}
+
+func (c guardCell) timerSlots() bool {
+	for range timers.PerActor {
+		c.timerWaits(c.turn.Fired.GetName())
 	}
-	return c.turn.Fired != nil && c.firing.paused()
+	return c.turn.Fired != nil && c.timerWaits(c.turn.Fired.GetName())
+}
+
+// queueSend gives the outbox the send that the turn handles.
+func (c guardCell) queueSend(sequence uint64) {
+	c.outbox.Committed(&messages.Turn{Kind: "counter", Key: "a", Sends: []*messages.Send{{
+		Partition: 1, Sequence: sequence, Kind: c.act.ID.Kind, Key: "a", Method: c.turn.Name(),
+		CorrelationId: c.turn.Delivery.GetCorrelationId(),
+	}}}, 1)
+	c.outbox.Pump()
+}
+
+func (c guardCell) sendWindow() bool {
+	c.env.Cfg.Limits.SendWindow = 1
+	c.queueSend(1)
+	c.inNetwork[0].Done(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
+	c.passes()
+	c.queueSend(2)
+	return c.turn.Delivery != nil && len(c.inNetwork) == 1
+}
+
+func (c guardCell) busyReceiver() bool {
+	c.env.Cfg.Limits.SendsToOne = 1
+	c.queueSend(1)
+	c.queueSend(2)
+	return c.turn.Delivery != nil && len(c.inNetwork) == 1
 }
 
 func (c guardCell) sendOrder() bool { return !c.dedup.check(c.turn) }

@@ -53,7 +53,7 @@ func (rn *runner) recall(recall *turn) {
 			rn.ledger.started(t.req)
 		}
 	}
-	rn.returnSendsOf(a, recall.From())
+	rn.returnSendsBehind(a, recall)
 }
 
 // replacesRecalled takes step 2, and reports whether a new turn is such a repetition.

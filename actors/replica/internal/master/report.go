@@ -125,5 +125,5 @@ func (m *Master) Idle() bool {
 	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed)+len(m.eventReads.waiting) > 0:
 		return false
 	}
-	return (m.firing.paused() || m.firing.queue.IdleFor(idleWindow, m.clock.Peek)) && m.outbox.Idle()
+	return m.firing.queue.IdleFor(idleWindow, m.clock.Peek) && m.outbox.Idle()
 }

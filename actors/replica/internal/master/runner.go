@@ -223,12 +223,12 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 
 // takeRefused removes some turns from the queue, and the sends that would otherwise overtake them.
 func (a *activation) takeRefused(refuses func(*turn) bool) (refused []*turn) {
-	senders := map[actors.ActorID]bool{}
+	lanes := map[turnLane]bool{}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !senders[t.From()] && !refuses(t) {
+		if !lanes[t.lane(guard.SendOrder)] && !refuses(t) {
 			return false
 		}
-		senders[t.From()] = t.subjectTo(guard.SendOrder)
+		lanes[t.lane(guard.SendOrder)] = t.subjectTo(guard.SendOrder)
 		refused = append(refused, t)
 		return true
 	})
@@ -338,7 +338,7 @@ func (rn *runner) finished(run *turnRun) {
 	}
 	for _, t := range failed {
 		if t.Delivery != nil {
-			rn.returnSendsOf(a, t.From())
+			rn.returnSendsBehind(a, t)
 		}
 	}
 	if a.locked() && !rn.env.Planted("lock-queue-unchecked") {
@@ -493,12 +493,13 @@ func (rn *runner) turnTime(a *activation) time.Duration {
 	return time.Duration(rn.turnTicks(a)) * rn.env.Cfg.Limits.Tick
 }
 
-// returnSendsOf refuses the queued sends of an actor after one of its sends has failed. The sender
+// returnSendsBehind refuses the queued sends in the lane of one that has failed. The sender
 // delivers them again, in order.
-func (rn *runner) returnSendsOf(a *activation, from actors.ActorID) {
+func (rn *runner) returnSendsBehind(a *activation, failed *turn) {
+	blocked := failed.lane(guard.SendOrder)
 	kept := a.queue[:0]
 	for _, t := range a.queue {
-		if d := t.Delivery; d != nil && d.GetFromKind() == from.Kind && d.GetFromKey() == from.Key {
+		if d := t.Delivery; d != nil && t.lane(guard.SendOrder) == blocked {
 			rn.ledger.abandon(t, turns.TooEarly(d.GetAfter()))
 			continue
 		}

@@ -314,7 +314,7 @@ func (ts *transactions) abort(p *preparedTurn) {
 	}
 	ts.runner.answerFailure(t, reply)
 	if t.Delivery != nil {
-		ts.runner.returnSendsOf(a, t.From())
+		ts.runner.returnSendsBehind(a, t)
 	}
 }
 

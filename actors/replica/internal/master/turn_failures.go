@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -21,7 +23,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
 	rn.verdicts.turnFailed(t, reason, false)
 	if t.subjectTo(guard.Quarantine) {
-		rn.failures.AddRequest(rn.env.Tick, a.ID, digestOf(t.req.Call))
+		rn.failures.AddRequest(rn.env.Tick, a.ID, quarantineKey(t.req.Call))
 	}
 }
 
@@ -73,7 +75,7 @@ func (rn *runner) abortTurn(a *activation) {
 	rn.reads.answerError(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"%s of %s timed out after %v; its effects were discarded", culprit.Name(), a.ID, rn.turnTime(a))})
 	if culprit.Delivery != nil {
-		rn.returnSendsOf(a, culprit.From())
+		rn.returnSendsBehind(a, culprit)
 	}
 	rn.startOrIdle(a)
 }
@@ -105,12 +107,22 @@ func (rn *runner) countRefusedCall(t *turn) {
 	rn.host.Turns.Watch.Of(t.Method).Count(turnwatch.Call, turnwatch.Failed, 0)
 }
 
+// quarantineKey identifies a request together with its caller, on whom a handler's failure may depend.
+func quarantineKey(c *messages.Call) uint64 {
+	if c.GetCaller() == "" && c.GetClaims() == nil {
+		return digestOf(c)
+	}
+	// The attachment differs in each attempt to join.
+	claims := &messages.CallerClaims{EndUser: c.GetClaims().GetEndUser(), Claims: c.GetClaims().GetClaims()}
+	return digestOf(c) ^ xxhash.Sum64(encode(&messages.Call{Caller: c.GetCaller(), Claims: claims}))
+}
+
 // quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.
 func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 	if !rn.failures.Any() || !t.subjectTo(guard.Quarantine) {
 		return nil
 	}
-	n := rn.failures.Quarantined(rn.env.Tick, digestOf(t.req.Call))
+	n := rn.failures.Quarantined(rn.env.Tick, quarantineKey(t.req.Call))
 	if n == 0 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -37,7 +38,7 @@ type evidence struct {
 	cause string
 	// work has the timers and tasks that have failed, and sends the actors whose sends have.
 	work  map[*failing.Record]bool
-	sends map[actors.ActorID]bool
+	sends map[turnLane]bool
 	// reported is set if the actor's watchers need no verdict. watched is set if it has had one.
 	reported, watched bool
 }
@@ -59,7 +60,7 @@ func (vs *verdicts) add(id actors.ActorID, cause string, held bool) *evidence {
 		if pt == nil || (len(vs.actors) >= unwatchedMax && !vs.isWatched(pt, id)) {
 			return nil
 		}
-		e = &evidence{pt: pt, work: map[*failing.Record]bool{}, sends: map[actors.ActorID]bool{}}
+		e = &evidence{pt: pt, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
 		vs.actors[id] = e
 	}
 	e.count++
@@ -77,7 +78,7 @@ func (vs *verdicts) turnFailed(t *turn, cause string, held bool) {
 		return
 	}
 	if e := vs.add(t.actor(), cause, held); e != nil && t.Delivery != nil {
-		e.sends[t.From()] = true
+		e.sends[t.lane(guard.SendOrder)] = true
 	}
 }
 
@@ -105,7 +106,7 @@ func (vs *verdicts) within(tick uint64, d time.Duration) bool {
 // sendEnded notes the end of a send, with or without a handler. Only the oldest one of a sender can fail or end.
 func (vs *verdicts) sendEnded(t *turn) {
 	if e := vs.actors[t.actor()]; e != nil {
-		delete(e.sends, t.From())
+		delete(e.sends, t.lane(guard.SendOrder))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -85,7 +86,7 @@ func (o *Outbox) pump(st *stream) bool {
 	first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int {
 		return cmp.Compare(s.send.GetSequence(), n)
 	})
-	for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
+	for _, part := range [][]*outgoingSend{st.exempt, inWindow[first:], inWindow[:first]} {
 		for _, s := range part {
 			if !o.mayDeliver(st, s) {
 				continue
@@ -115,6 +116,15 @@ func (st *stream) window(l *shared.Limits) uint64 {
 		return failingWindow * uint64(l.SendWindow)
 	}
 	return uint64(l.SendWindow)
+}
+
+// exemptFromWindow takes a send that is about to join its stream. A topic's probes are not urgent, and would use up the exemptions.
+func (o *Outbox) exemptFromWindow(st *stream, s *outgoingSend) {
+	window := o.env.Cfg.Limits.SendWindow
+	urgent := !guard.SendWindow.AppliesTo(s.class) && !s.ofTopic()
+	if urgent && len(st.sends) >= window && len(st.exempt) < failingWindow*window {
+		st.exempt = append(st.exempt, s)
+	}
 }
 
 // mayDeliver reports whether a send may be tried now.

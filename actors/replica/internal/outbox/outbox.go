@@ -28,6 +28,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -54,7 +55,7 @@ import (
 // the receiver, and other pairs of actors overtake them freely.
 //
 // The receiver keeps an answer for each delivered send above the low-water mark. To bound these answers,
-// deliveries run at most a window ahead of the oldest undelivered send.
+// deliveries run at most a window ahead of the oldest undelivered send. A limited number of the runtime's own sends go further.
 //
 // For each stream st, whose own invariants are at its type:
 //
@@ -240,6 +241,8 @@ func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 // keep appends a send to those of its stream that are in memory.
 func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend {
 	out := &outgoingSend{send: s, index: index, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
+	out.class = guard.OfSend(s.GetKind(), s.GetMethod(), s.GetCorrelationId())
+	o.exemptFromWindow(st, out)
 	p := out.pair()
 	out.after = o.last[p]
 	o.last[p] = out

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,10 +34,12 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 //	undelivered == number of s in sends with !s.delivered, plus tail.count
 //	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor
 //	len(sends) <= 1   if borrows
-//	i < window()   when an attempt of sends[i] starts
+//	i < window()   when an attempt of sends[i] starts, unless it is in exempt
 type stream struct {
 	id    streamID
 	sends []*outgoingSend
+	// exempt has those of them that may be beyond the window, and need not wait for it.
+	exempt []*outgoingSend
 	// tail has the later sends, for which there was no memory; nil if there are none.
 	tail *tail
 	// bytes is the stream's part of Outbox.usage.
@@ -61,14 +64,20 @@ type stream struct {
 type destination struct {
 	from  uint32
 	actor actors.ActorID
+	// overtakes selects the lane of guard.BusyReceiver.
+	overtakes bool
 }
 
 func (st *stream) destinationOf(s *outgoingSend) destination {
-	return destination{st.id.from, s.pair().to}
+	return destination{st.id.from, s.pair().to, guard.BusyReceiver.OvertakenBy(s.class)}
 }
 
 // pair is the sender and the receiver of a send.
-type pair struct{ from, to actors.ActorID }
+type pair struct {
+	from, to actors.ActorID
+	// overtakes selects the lane of guard.SendOrder.
+	overtakes bool
+}
 
 // outgoingSend is one send on its way.
 type outgoingSend struct {
@@ -78,6 +87,7 @@ type outgoingSend struct {
 	bytes       int
 	onDisk      bool
 	compensated bool
+	class       guard.Class
 	// index is that of the send's entry, or inStore.
 	index uint64
 
@@ -112,8 +122,9 @@ type outgoingSend struct {
 
 func (s *outgoingSend) pair() pair {
 	return pair{
-		from: actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()},
-		to:   actors.ActorID{Kind: s.send.GetKind(), Key: s.send.GetKey()},
+		from:      actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()},
+		to:        actors.ActorID{Kind: s.send.GetKind(), Key: s.send.GetKey()},
+		overtakes: guard.SendOrder.OvertakenBy(s.class),
 	}
 }
 
@@ -131,6 +142,9 @@ func (o *Outbox) trim(st *stream) {
 // dropFirst frees the memory of a stream's first send.
 func (o *Outbox) dropFirst(st *stream) {
 	o.charge(st, -st.sends[0].weight)
+	if len(st.exempt) > 0 && st.exempt[0] == st.sends[0] {
+		st.exempt[0], st.exempt = nil, st.exempt[1:]
+	}
 	st.sends[0] = nil
 	st.sends = st.sends[1:]
 	if len(st.sends) == 0 {

@@ -77,8 +77,8 @@ func (o *Outbox) Unsubscribed(t *messages.Turn) {
 	d := t.GetCause().GetDelivery()
 	topic := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	subscriber := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
-	o.dropKeptFailure(pair{topic, subscriber})
-	for s := o.last[pair{topic, subscriber}]; s != nil; s = s.after {
+	o.dropKeptFailure(pair{from: topic, to: subscriber})
+	for s := o.last[pair{from: topic, to: subscriber}]; s != nil; s = s.after {
 		s.failure.Hurry()
 	}
 }

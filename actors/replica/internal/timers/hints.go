@@ -86,6 +86,7 @@ func (q *Queue) Committed(t *messages.Turn) {
 // add keeps the hint of a new timer, unless a later load will find it in time.
 func (q *Queue) add(h Hint) {
 	switch {
+	case q.pauses(h):
 	case compareHints(h, q.horizon) < 0:
 		heap.Push(&q.near, h)
 		q.trim()
@@ -161,7 +162,7 @@ func (q *Queue) refill(now int64) error {
 	found = q.sets.appendNewer(found, from, to)
 	before := len(q.near)
 	for _, h := range found {
-		if compareHints(h, to) < 0 && q.state.Serves(h.Offset) {
+		if compareHints(h, to) < 0 && q.state.Serves(h.Offset) && !q.pauses(h) {
 			heap.Push(&q.near, h)
 		}
 	}
@@ -169,7 +170,7 @@ func (q *Queue) refill(now int64) error {
 	// A backlog may be spread over all partitions or be in one of them.
 	if loaded := len(q.near) - before; loaded > 2*q.loadSize() {
 		q.scan = max(q.scan/2, scanMin)
-	} else if loaded < q.loadSize()/2 && to.Actor.Kind != "" {
+	} else if loaded < q.loadSize()/2 && to.Actor.Kind != "" && !q.paused { // a pause reads many more than it loads
 		q.scan = min(q.scan*2, hintsMax)
 	}
 	q.trim()

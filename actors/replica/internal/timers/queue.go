@@ -51,6 +51,9 @@ type Queue struct {
 	ready readyTimers
 	// fired counts the timers that were taken from ready since the newest tick.
 	fired int
+	// held has the due timers that wait for the end of a pause.
+	paused bool
+	held   []*Due
 }
 
 // Due is a timer that is due.
@@ -67,11 +70,13 @@ type Due struct {
 // NewQueue returns the queue of a new master. The first Tick loads the hints.
 func NewQueue(env *shared.Env, state *apply.State, sets *Sets) *Queue {
 	return &Queue{
-		env: env, state: state, sets: sets, scan: max(hintsMax/max(state.Count(), 1), scanMin), due: map[Hint]*Due{},
+		env: env, state: state, sets: sets, scan: firstScan(state), due: map[Hint]*Due{},
 		byActor: slots[actors.ActorID]{PerActor, map[actors.ActorID]*slotUsers{}},
 		byKind:  slots[string]{min(max(state.ForAll(PerKind), PerKind), hintsMax), map[string]*slotUsers{}},
 	}
 }
+
+func firstScan(state *apply.State) int { return max(hintsMax/max(state.Count(), 1), scanMin) }
 
 // limit is the maximum number of hints, of timers that wait for a slot, and of timers that wait for a retry.
 // Further timers stay in their rows.
@@ -101,19 +106,30 @@ func (q *Queue) waitsSince(h Hint) uint64 {
 
 // Enqueue makes a timer wait for its slots.
 func (q *Queue) Enqueue(d *Due) {
+	if q.pauses(d.Hint) {
+		q.held = append(q.held, d)
+		return
+	}
 	q.queued++
-	if q.byActor.take(d.Actor, d) && q.byKind.take(d.Actor.Kind, d) {
+	if q.byActor.take(d.slotKey(), d) && q.byKind.take(d.slotKey().Kind, d) {
 		q.ready.add(d)
 	}
 }
 
 // Dequeue frees the slots of a timer whose turn has ended.
 func (q *Queue) Dequeue(d *Due) {
+	q.freeSlots(d)
+	if q.pauses(d.Hint) {
+		q.holdReady()
+	}
+}
+
+func (q *Queue) freeSlots(d *Due) {
 	q.queued--
-	if next := q.byKind.free(d.Actor.Kind); next != nil {
+	if next := q.byKind.free(d.slotKey().Kind); next != nil {
 		q.ready.add(next)
 	}
-	if next := q.byActor.free(d.Actor); next != nil && q.byKind.take(next.Actor.Kind, next) {
+	if next := q.byActor.free(d.slotKey()); next != nil && q.byKind.take(next.slotKey().Kind, next) {
 		q.ready.add(next)
 	}
 }

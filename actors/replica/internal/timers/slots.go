@@ -1,6 +1,11 @@
 package timers
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+)
 
 // slots limits how many timers of one key fire at a time. The others wait in order.
 type slots[K comparable] struct {
@@ -11,6 +16,14 @@ type slots[K comparable] struct {
 type slotUsers struct {
 	holding int
 	waiting []*Due
+}
+
+// slotKey returns the actor and the kind whose slots a timer takes. Upkeep has its own, under a name that no kind can have.
+func (h Hint) slotKey() actors.ActorID {
+	if guard.TimerSlots.OvertakenBy(h.class()) {
+		return actors.ActorID{Kind: "~" + h.Actor.Kind, Key: h.Actor.Key}
+	}
+	return h.Actor
 }
 
 // take reports whether a timer got a slot. If not, it waits.
@@ -53,7 +66,7 @@ type readyTimers struct {
 }
 
 func (r *readyTimers) add(d *Due) {
-	kind := d.Actor.Kind
+	kind := d.slotKey().Kind
 	if r.byKind == nil {
 		r.byKind = map[string][]*Due{}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/history"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,6 +83,15 @@ func (s *sendRecord) pair() [2]actors.ActorID {
 	return [2]actors.ActorID{s.by.Actor, {Kind: s.send.GetKind(), Key: s.send.GetKey()}}
 }
 
+// firstInLane returns the oldest undelivered send that an undelivered one must follow, or that one itself.
+func (st *sendStream) firstInLane(s *sendRecord) *sendRecord {
+	lane := func(q *sendRecord) bool {
+		return protocol.IsOfDepartures(q.send.GetMethod(), q.send.GetCorrelationId())
+	}
+	queue := st.queues[s.pair()]
+	return queue[slices.IndexFunc(queue, func(q *sendRecord) bool { return lane(q) == lane(s) })]
+}
+
 // delivery checks that a send takes effect once, after it was committed, at its receiver,
 // and in order for its pair of actors. A rejection must be answered as the sender
 // requested.
@@ -110,9 +120,9 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 	s.taken, r.Origin = r, s.by
 	st.open--
 	queue := st.queues[pair]
-	if queue[0] != s {
+	if first := st.firstInLane(s); first != s {
 		l.World.Violate("sends keep their order", "%s takes send %d of partition %d; send %d of %s comes first",
-			r.Place(), d.GetSequence(), d.GetSource(), queue[0].send.GetSequence(), pair[0])
+			r.Place(), d.GetSequence(), d.GetSource(), first.send.GetSequence(), pair[0])
 	}
 	st.queues[pair] = slices.DeleteFunc(queue, func(q *sendRecord) bool { return q == s })
 	r.Method = s.send.GetMethod()
@@ -242,7 +252,7 @@ func (l *Log) openSends() string {
 			continue
 		}
 		for _, s := range st.sends {
-			if s.taken == nil && !l.stranded(st.queues[s.pair()][0].work()) { // later sends wait behind a stranded one
+			if s.taken == nil && !l.stranded(st.firstInLane(s).work()) { // later sends wait behind a stranded one
 				return fmt.Sprintf("send %d of partition %d to %d, %s for %s, is not delivered",
 					s.send.GetSequence(), id.from, id.to, s.send.GetMethod(), s.pair()[1])
 			}
