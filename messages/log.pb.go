@@ -1440,7 +1440,9 @@ type ErasedSend struct {
 	// In Erasures: when the oldest erasure that waits for it was made.
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	// It stands for the sends of topics, which may have the data of any erased actor. Written from level 5 on.
-	OfTopics      bool `protobuf:"varint,4,opt,name=of_topics,json=ofTopics,proto3" json:"of_topics,omitempty"`
+	OfTopics bool `protobuf:"varint,4,opt,name=of_topics,json=ofTopics,proto3" json:"of_topics,omitempty"`
+	// The tag of the actor. Of the sends up to sequence, only those with this tag matter; 0: all do. Written from level 6 on.
+	Sender        uint32 `protobuf:"fixed32,20,opt,name=sender,proto3" json:"sender,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1501,6 +1503,13 @@ func (x *ErasedSend) GetOfTopics() bool {
 		return x.OfTopics
 	}
 	return false
+}
+
+func (x *ErasedSend) GetSender() uint32 {
+	if x != nil {
+		return x.Sender
+	}
+	return 0
 }
 
 // Erasures summarizes the erasures of a partition, without naming their actors.
@@ -3193,7 +3202,10 @@ type Delivered struct {
 	// In an Entry: the first number that no earlier entry reported. There is no gap up to sequence.
 	From uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
 	// In an Entry: the sending partition; see Turn.offset.
-	Offset        uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Set if earlier sends may be undelivered. The report then covers only the numbers that start at from, which may be none. With
+	// its entry, no send up to sequence remains that has this ErasedSend.sender. Written from level 6 on.
+	OnlySender    *uint32 `protobuf:"fixed32,20,opt,name=only_sender,json=onlySender,proto3,oneof" json:"only_sender,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3252,6 +3264,13 @@ func (x *Delivered) GetFrom() uint64 {
 func (x *Delivered) GetOffset() uint32 {
 	if x != nil {
 		return x.Offset
+	}
+	return 0
+}
+
+func (x *Delivered) GetOnlySender() uint32 {
+	if x != nil && x.OnlySender != nil {
+		return *x.OnlySender
 	}
 	return 0
 }
@@ -5859,13 +5878,14 @@ const file_log_proto_rawDesc = "" +
 	"\apatient\x18\n" +
 	" \x01(\bR\apatient\"7\n" +
 	"\aErasure\x12,\n" +
-	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"y\n" +
+	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\x91\x01\n" +
 	"\n" +
 	"ErasedSend\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x1b\n" +
-	"\tof_topics\x18\x04 \x01(\bR\bofTopics\"f\n" +
+	"\tof_topics\x18\x04 \x01(\bR\bofTopics\x12\x16\n" +
+	"\x06sender\x18\x14 \x01(\aR\x06sender\"f\n" +
 	"\bErasures\x12\x16\n" +
 	"\x06newest\x18\x01 \x01(\x03R\x06newest\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12,\n" +
@@ -6006,12 +6026,15 @@ const file_log_proto_rawDesc = "" +
 	"\bmeasured\x18\x06 \x01(\x03R\bmeasured\x12!\n" +
 	"\forigin_index\x187 \x01(\x04R\voriginIndex\x12#\n" +
 	"\rorigin_number\x188 \x01(\rR\foriginNumber\x12)\n" +
-	"\x10origin_partition\x18_ \x01(\x04R\x0foriginPartition\"q\n" +
+	"\x10origin_partition\x18_ \x01(\x04R\x0foriginPartition\"\xa7\x01\n" +
 	"\tDelivered\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x16\n" +
-	"\x06offset\x18\x04 \x01(\rR\x06offset\"\x81\x01\n" +
+	"\x06offset\x18\x04 \x01(\rR\x06offset\x12$\n" +
+	"\vonly_sender\x18\x14 \x01(\aH\x00R\n" +
+	"onlySender\x88\x01\x01B\x0e\n" +
+	"\f_only_sender\"\x81\x01\n" +
 	"\vStateChange\x12\x16\n" +
 	"\x05whole\x18\x01 \x01(\fH\x00R\x05whole\x12\x1a\n" +
 	"\adeleted\x18\x02 \x01(\bH\x00R\adeleted\x12.\n" +
@@ -6439,6 +6462,7 @@ func file_log_proto_init() {
 		(*Cause_Asked)(nil),
 	}
 	file_log_proto_msgTypes[23].OneofWrappers = []any{}
+	file_log_proto_msgTypes[31].OneofWrappers = []any{}
 	file_log_proto_msgTypes[32].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),

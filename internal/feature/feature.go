@@ -70,6 +70,7 @@ var (
 	Relations          = add(5, "topics, and watches between actors")
 	Presence           = add(5, "presence and broadcasts")
 	Releases           = add(5, "releases and kept inputs in the log")
+	ErasedSenders      = add(6, "erasures that don't wait for the sends of other actors")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -91,11 +91,20 @@ func advanced(before *messages.Erasures, time int64, index uint64) *messages.Era
 	return next
 }
 
+// erasedSendersMax limits a summary. Further erasures wait for all earlier sends of their streams. It must never change,
+// because all replicas must compute the same summary.
+const erasedSendersMax = 2048
+
 func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, index uint64) *messages.Erasures {
 	next := advanced(before, time, index)
 	for _, s := range e.GetSends() {
 		merged := &messages.ErasedSend{Partition: s.GetPartition(), Sequence: s.GetSequence(), Since: time, OfTopics: s.GetOfTopics()}
-		i := slices.IndexFunc(next.Sends, func(o *messages.ErasedSend) bool { return o.GetPartition() == s.GetPartition() })
+		if len(next.Sends) < erasedSendersMax {
+			merged.Sender = s.GetSender()
+		}
+		i := slices.IndexFunc(next.Sends, func(o *messages.ErasedSend) bool {
+			return o.GetPartition() == s.GetPartition() && o.GetSender() == merged.GetSender()
+		})
 		if i < 0 {
 			next.Sends = append(next.Sends, merged)
 			continue
@@ -109,14 +118,16 @@ func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, in
 }
 
 func afterDelivery(before *messages.Erasures, d *messages.Delivered, time int64, index uint64) *messages.Erasures {
-	for i, s := range before.GetSends() {
-		if s.GetPartition() == d.GetPartition() && s.GetSequence() <= d.GetSequence() {
-			next := advanced(before, time, index)
-			next.Sends = slices.Delete(next.Sends, i, i+1)
-			return next
-		}
+	ends := func(s *messages.ErasedSend) bool {
+		coversSender := d.OnlySender == nil || d.GetOnlySender() == s.GetSender()
+		return coversSender && s.GetPartition() == d.GetPartition() && s.GetSequence() <= d.GetSequence()
 	}
-	return before
+	if !slices.ContainsFunc(before.GetSends(), ends) {
+		return before
+	}
+	next := advanced(before, time, index)
+	next.Sends = slices.DeleteFunc(next.Sends, ends)
+	return next
 }
 
 // Erasures returns the summary of a partition's committed erasures.

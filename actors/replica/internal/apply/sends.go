@@ -29,7 +29,7 @@ func (c *changes) send(from actors.ActorID, s *messages.Send) {
 func (c *changes) delivered(d *messages.Delivered) {
 	unwritten := c.newSends[d.GetPartition()]
 	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
-		for len(unwritten) > 0 && unwritten[0].send.GetSequence() < n { // only after a loss of data
+		for len(unwritten) > 0 && unwritten[0].send.GetSequence() < n { // with OnlySender, or after a loss of data
 			c.putSend(unwritten[0])
 			unwritten = unwritten[1:]
 		}

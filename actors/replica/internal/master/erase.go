@@ -8,7 +8,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -90,9 +92,13 @@ func (m *Master) completeErasures(b *batch) {
 			continue
 		}
 		to := newest[m.erasedSender(actorOf(t))]
+		var sender uint32
+		if m.env.Writes(feature.ErasedSenders) {
+			sender = outbox.SenderTag(actorOf(t))
+		}
 		for _, p := range slices.Sorted(maps.Keys(to)) {
 			t.Erasure.Sends = append(t.Erasure.Sends, &messages.ErasedSend{
-				Partition: p, Sequence: to[p], OfTopics: t.GetKind() == actors.SubscriptionKind,
+				Partition: p, Sequence: to[p], OfTopics: t.GetKind() == actors.SubscriptionKind, Sender: sender,
 			})
 		}
 		for _, s := range t.GetSends() {

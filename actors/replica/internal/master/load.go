@@ -52,6 +52,7 @@ func (m *Master) load() {
 }
 
 func (m *Master) recall() (err error) {
+	m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.outbox.RecallRemovals(e) })
 	for _, pt := range m.state.Partitions() {
 		m.tasks.Load(pt)
 		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {

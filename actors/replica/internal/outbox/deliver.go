@@ -135,7 +135,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
 	}
-	if s.followsAll() && s != st.sends[0] {
+	if s.followsSender && st.waitsForSender(s) {
 		return false
 	}
 	to := st.destinationOf(s)
@@ -153,6 +153,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 func (o *Outbox) Tick() {
 	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
 	o.expireKeptFailures()
+	o.checkErasures()
 	for p, st := range o.streams {
 		if !st.empty() && !st.throttled && (len(st.sends) > 0 || (!st.starved && st.paused <= o.env.Tick)) {
 			o.ready[p] = true

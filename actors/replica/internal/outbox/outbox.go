@@ -109,6 +109,10 @@ type Outbox struct {
 	receipts map[string][]*Attempt
 	// keptFailures is keyed by a topic and its subscriber.
 	keptFailures map[pair]keptFailure
+	// removals are the reports of erased actors' sends for the next entry. removed has the sends of earlier masters' reports,
+	// whose rows may still exist.
+	removals []*messages.Delivered
+	removed  map[sendID]bool
 	// usage is the memory of the streams.
 	usage shared.Usage
 }
@@ -120,7 +124,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(), receipts: map[string][]*Attempt{},
-		keptFailures: map[pair]keptFailure{},
+		keptFailures: map[pair]keptFailure{}, removed: map[sendID]bool{},
 	}
 }
 
@@ -160,7 +164,7 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
 	}
 	for _, d := range e.GetDelivered() {
 		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
-		if st == nil {
+		if st == nil || d.OnlySender != nil {
 			continue
 		}
 		if err := o.skipDelivered(st, d.GetSequence()); err != nil {
@@ -222,6 +226,9 @@ const inStore = 0
 // add queues a committed send. index is that of its entry, or inStore.
 func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 	id := streamID{from, s.GetPartition()}
+	if o.removed[sendID{id, s.GetSequence()}] {
+		return
+	}
 	st := o.streams[id]
 	if st == nil {
 		st = &stream{id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1}
@@ -242,6 +249,7 @@ func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend {
 	out := &outgoingSend{send: s, index: index, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
 	out.class = guard.OfSend(s.GetKind(), s.GetMethod(), s.GetCorrelationId())
+	out.followsSender = erasesFromTopics(s)
 	o.exemptFromWindow(st, out)
 	p := out.pair()
 	out.after = o.last[p]
@@ -340,6 +348,8 @@ func (o *Outbox) ReportDelivered(e *messages.Entry) {
 		}
 	}
 	clear(o.delivered)
+	e.Delivered = append(e.Delivered, o.removals...)
+	o.removals = nil
 }
 
 // Overdue reports whether deliveries have waited so long to be logged that they need an

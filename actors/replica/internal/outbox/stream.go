@@ -92,6 +92,9 @@ type outgoingSend struct {
 	index uint64
 
 	after *outgoingSend // the previous send between the same actors
+	// followsSender is set while the send may have to wait for earlier ones of its sender, such as awaited.
+	followsSender bool
+	awaited       *outgoingSend
 	// queued is the tick at which this master queued the send, and triedAt that of its first attempt or last recall.
 	queued    uint64
 	triedAt   uint64

@@ -115,6 +115,9 @@ func (o *Outbox) readTail(st *stream) error {
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
 		}
+		if o.removed[sendID{st.id, s.GetSequence()}] {
+			return nil
+		}
 		o.takeFromTail(st, s, inStore)
 		budget.Spend(len(value))
 		if t.count == len(t.unwritten) || budget.Spent() || !o.wantsMore(st) {

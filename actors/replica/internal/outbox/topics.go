@@ -1,8 +1,6 @@
 package outbox
 
 import (
-	"slices"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -33,19 +31,7 @@ func (o *Outbox) hurryBlocker(st *stream) {
 
 // firstIsInTheWay reports whether others wait for the first send of a stream, or soon will.
 func (o *Outbox) firstIsInTheWay(st *stream) bool {
-	return len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || o.erasureWaitsFor(st)
-}
-
-// erasureWaitsFor reports whether an erasure is pending until the first send of a stream is delivered.
-func (o *Outbox) erasureWaitsFor(st *stream) bool {
-	return slices.ContainsFunc(o.state.Partitions()[st.id.from].Base.GetErasures().GetSends(), func(e *messages.ErasedSend) bool {
-		return e.GetPartition() == st.id.to && e.GetSequence() >= st.sends[0].send.GetSequence()
-	})
-}
-
-// followsAll reports whether a send must wait for all earlier sends of its stream, whichever actors they go to.
-func (s *outgoingSend) followsAll() bool {
-	return s.send.GetMethod() == protocol.EraseFromTopicsMethod && s.send.GetKind() == actors.SubscriptionKind
+	return len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || st.sends[0].send.GetSequence() <= o.erasedUpTo(st)
 }
 
 // runsBehindFailure reports whether a waiting send has a handler to run once the failing one is discarded. A subscriber

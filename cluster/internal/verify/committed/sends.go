@@ -49,6 +49,8 @@ type sendRecord struct {
 	by    *Turn
 	send  *messages.Send
 	taken *Turn
+	// removed is set if its row went before those of earlier sends.
+	removed bool
 }
 
 // Place describes where a turn is in the log.
@@ -217,6 +219,10 @@ func (r *Turn) handled() *messages.Turn {
 // markDelivered checks that the sender's log forgets only delivered sends.
 func (l *Log) markDelivered(e *Entry, d *messages.Delivered) {
 	st := l.streams[streamID{e.Partition, d.GetPartition()}]
+	if d.OnlySender != nil {
+		l.markRemoved(e, st, d)
+		return
+	}
 	last, found := st.find(d.GetSequence())
 	if !found {
 		l.World.Violate("only what was sent is delivered", "entry %d of partition %d marks send %d to partition %d as delivered",
@@ -230,6 +236,20 @@ func (l *Log) markDelivered(e *Entry, d *messages.Delivered) {
 		}
 	}
 	st.delivered = max(st.delivered, last+1)
+}
+
+// markRemoved is markDelivered for the sends of an erased actor.
+func (l *Log) markRemoved(e *Entry, st *sendStream, d *messages.Delivered) {
+	for n := d.GetFrom(); n <= d.GetSequence(); n++ {
+		switch i, found := st.find(n); {
+		case found && i < st.delivered: // the same entry has reported it in order
+		case found && st.sends[i].taken != nil:
+			st.sends[i].removed = true
+		default:
+			l.World.Violate("no send is lost", "entry %d of partition %d removes send %d to partition %d, which is not delivered",
+				e.Index, e.Partition, n, d.GetPartition())
+		}
+	}
 }
 
 // HandlesRejection reports whether all undelivered sends of a command between two actors have IfRejected.
@@ -273,6 +293,9 @@ func (l *Log) undelivered(partition uint64, visit func(to uint64, s *messages.Se
 		}
 		st := l.streams[id]
 		for _, s := range st.sends[st.delivered:] {
+			if s.removed {
+				continue
+			}
 			row := proto.CloneOf(s.send)
 			row.FromKind, row.FromKey = s.by.Actor.Kind, s.by.Actor.Key
 			visit(id.to, row)
