@@ -370,7 +370,10 @@ type TopicSubscriber struct {
 	// This many further batches have only one message.
 	Singles uint32 `protobuf:"varint,12,opt,name=singles,proto3" json:"singles,omitempty"`
 	// Limits the messages of the next batch, by the speed of the last one. 0 is no limit.
-	BatchLimit    uint32 `protobuf:"varint,13,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`
+	BatchLimit uint32 `protobuf:"varint,13,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`
+	// Its failing message was taken back, and the batch stays open for a pause. sent is the start of that pause. Written from
+	// level 6 on.
+	BacksOff      bool `protobuf:"varint,20,opt,name=backs_off,json=backsOff,proto3" json:"backs_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -496,6 +499,13 @@ func (x *TopicSubscriber) GetBatchLimit() uint32 {
 	return 0
 }
 
+func (x *TopicSubscriber) GetBacksOff() bool {
+	if x != nil {
+		return x.BacksOff
+	}
+	return false
+}
+
 // TopicMessage is a stored message, and the request that publishes one.
 type TopicMessage struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -577,8 +587,12 @@ func (x *TopicMessage) GetTrace() *TraceContext {
 
 // TopicReceipts has sends of a topic that have succeeded.
 type TopicReceipts struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	Receipts      []*TopicReceipts_Receipt `protobuf:"bytes,1,rep,name=receipts,proto3" json:"receipts,omitempty"`
+	state    protoimpl.MessageState   `protogen:"open.v1"`
+	Receipts []*TopicReceipts_Receipt `protobuf:"bytes,1,rep,name=receipts,proto3" json:"receipts,omitempty"`
+	// The sends that were taken back, and whose pauses are over.
+	Retries []*TopicReceipts_Receipt `protobuf:"bytes,20,rep,name=retries,proto3" json:"retries,omitempty"`
+	// Ends all pauses.
+	RetryAll      bool `protobuf:"varint,21,opt,name=retry_all,json=retryAll,proto3" json:"retry_all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -618,6 +632,20 @@ func (x *TopicReceipts) GetReceipts() []*TopicReceipts_Receipt {
 		return x.Receipts
 	}
 	return nil
+}
+
+func (x *TopicReceipts) GetRetries() []*TopicReceipts_Receipt {
+	if x != nil {
+		return x.Retries
+	}
+	return nil
+}
+
+func (x *TopicReceipts) GetRetryAll() bool {
+	if x != nil {
+		return x.RetryAll
+	}
+	return false
 }
 
 // TopicErasure removes the stored messages of a publisher.
@@ -688,7 +716,9 @@ type TopicPage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  []byte                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	// Selects none.
-	Empty         bool `protobuf:"varint,2,opt,name=empty,proto3" json:"empty,omitempty"`
+	Empty bool `protobuf:"varint,2,opt,name=empty,proto3" json:"empty,omitempty"`
+	// In a probe: ends all pauses. Written from level 6 on.
+	RetryAll      bool `protobuf:"varint,20,opt,name=retry_all,json=retryAll,proto3" json:"retry_all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -733,6 +763,13 @@ func (x *TopicPage) GetFrom() []byte {
 func (x *TopicPage) GetEmpty() bool {
 	if x != nil {
 		return x.Empty
+	}
+	return false
+}
+
+func (x *TopicPage) GetRetryAll() bool {
+	if x != nil {
+		return x.RetryAll
 	}
 	return false
 }
@@ -965,7 +1002,7 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\vsubscribers\x18\x01 \x03(\v2\x1b.ringmaster.TopicSubscriberR\vsubscribers\x12\x1e\n" +
 	"\n" +
 	"overflowed\x18\x02 \x01(\bR\n" +
-	"overflowed\"\xf9\x02\n" +
+	"overflowed\"\x96\x03\n" +
 	"\x0fTopicSubscriber\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x18\n" +
 	"\ahandled\x18\x02 \x01(\x04R\ahandled\x12\x14\n" +
@@ -981,7 +1018,8 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\rdiscard_until\x18\v \x01(\x04R\fdiscardUntil\x12\x18\n" +
 	"\asingles\x18\f \x01(\rR\asingles\x12\x1f\n" +
 	"\vbatch_limit\x18\r \x01(\rR\n" +
-	"batchLimitB\f\n" +
+	"batchLimit\x12\x1b\n" +
+	"\tbacks_off\x18\x14 \x01(\bR\bbacksOffB\f\n" +
 	"\n" +
 	"_batch_end\"\x9e\x01\n" +
 	"\fTopicMessage\x12\x18\n" +
@@ -989,9 +1027,11 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\tpublisher\x18\x02 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x03 \x01(\x04R\x04send\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12.\n" +
-	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\xa6\x01\n" +
+	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\x80\x02\n" +
 	"\rTopicReceipts\x12=\n" +
-	"\breceipts\x18\x01 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\breceipts\x1aV\n" +
+	"\breceipts\x18\x01 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\breceipts\x12;\n" +
+	"\aretries\x18\x14 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\aretries\x12\x1b\n" +
+	"\tretry_all\x18\x15 \x01(\bR\bretryAll\x1aV\n" +
 	"\aReceipt\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12%\n" +
@@ -999,10 +1039,11 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\fTopicErasure\x12\x1c\n" +
 	"\tpublisher\x18\x01 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x02 \x01(\x04R\x04send\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"5\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"R\n" +
 	"\tTopicPage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\fR\x04from\x12\x14\n" +
-	"\x05empty\x18\x02 \x01(\bR\x05empty\"\xf1\x01\n" +
+	"\x05empty\x18\x02 \x01(\bR\x05empty\x12\x1b\n" +
+	"\tretry_all\x18\x14 \x01(\bR\bretryAll\"\xf1\x01\n" +
 	"\tTopicLags\x12B\n" +
 	"\vsubscribers\x18\x01 \x03(\v2 .ringmaster.TopicLags.SubscriberR\vsubscribers\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12,\n" +
@@ -1046,13 +1087,14 @@ var file_ringmaster_relations_proto_depIdxs = []int32{
 	4,  // 0: ringmaster.TopicBlock.subscribers:type_name -> ringmaster.TopicSubscriber
 	12, // 1: ringmaster.TopicMessage.trace:type_name -> ringmaster.TraceContext
 	10, // 2: ringmaster.TopicReceipts.receipts:type_name -> ringmaster.TopicReceipts.Receipt
-	11, // 3: ringmaster.TopicLags.subscribers:type_name -> ringmaster.TopicLags.Subscriber
-	2,  // 4: ringmaster.TopicLags.state:type_name -> ringmaster.TopicState
-	5,  // [5:5] is the sub-list for method output_type
-	5,  // [5:5] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	10, // 3: ringmaster.TopicReceipts.retries:type_name -> ringmaster.TopicReceipts.Receipt
+	11, // 4: ringmaster.TopicLags.subscribers:type_name -> ringmaster.TopicLags.Subscriber
+	2,  // 5: ringmaster.TopicLags.state:type_name -> ringmaster.TopicState
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_relations_proto_init() }

@@ -71,6 +71,7 @@ var (
 	Presence           = add(5, "presence and broadcasts")
 	Releases           = add(5, "releases and kept inputs in the log")
 	ErasedSenders      = add(6, "erasures that don't wait for the sends of other actors")
+	SubscriberBackoff  = add(6, "failing subscribers that back off in their topic")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

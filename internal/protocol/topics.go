@@ -3,6 +3,7 @@ package protocol
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -33,10 +34,19 @@ const (
 const (
 	// TakenBack is the rejection code of a topic's slow or failing message that had to make way for other sends.
 	TakenBack = "ringmaster_taken_back"
+	// TakenBackForPause is the message of that rejection if the subscriber backs off.
+	TakenBackForPause = "the message has failed; the topic sends it again after a pause"
 	// DiscardedWithLag is the message of the rejection by which an operator also discards the subscriber's lag, if that fails too.
 	DiscardedWithLag = "discarded by an operator, with the failing messages behind it"
 	// EraseFromTopicsMethod is sent by an erased actor to each partition whose topics it may have used.
 	EraseFromTopicsMethod = "EraseFromTopics"
+)
+
+const (
+	// ProbeInterval is the period of a topic's timer, and the age from which a batch may be lost.
+	ProbeInterval = 10 * time.Second
+	// SubscriberPauseMax limits the pause of a subscriber that backs off.
+	SubscriberPauseMax = 7 * time.Minute
 )
 
 // ActorHash identifies a publisher or subscriber in its topic. It is stored, and must never change.

@@ -36,6 +36,7 @@ func (t *turn) subscribe(r *messages.Relation) {
 		t.State.Fastest = t.State.GetNewest()
 	}
 	s.Method = r.GetMethod()
+	t.endBackoff(s) // the new command may succeed
 	b.changed = true
 }
 
@@ -177,6 +178,7 @@ func (t *turn) takeReceipts(receipts *messages.TopicReceipts) {
 	for _, s := range receipts.GetReceipts() {
 		t.answered(actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, s.GetCorrelationId())
 	}
+	t.takeRetries(receipts)
 }
 
 func (t *turn) answered(subscriber actors.ActorID, header string) {
@@ -196,8 +198,9 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 		}
 		end = min(max(end, s.GetHandled()), s.GetBatchEnd()) // after a loss of data, the batch may be another one
 		s.BatchEnd, s.Interrupted = &end, true
+		t.startBackoff(s, why)
 	}
-	if h.Left == 0 {
+	if h.Left == 0 && !s.GetBacksOff() {
 		t.endBatch(s)
 		if !t.full() {
 			t.sendBatch(s)
@@ -210,8 +213,14 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 // can lose an acknowledgment, and its subscriber would never get another message.
 func (t *turn) probe(page *messages.TopicPage) {
 	done := func() bool { return t.State.GetBusy() == 0 }
-	if next := t.changePage(page.GetFrom(), done, t.sendProbe); next != nil && !done() {
-		t.sendToSelf(probe.Name(), &messages.TopicPage{From: next})
+	visit := func(s *messages.TopicSubscriber) bool {
+		if !s.GetBacksOff() {
+			return t.sendProbe(s)
+		}
+		return (page.GetRetryAll() || t.backoffIsOverdue(s)) && t.endBackoff(s)
+	}
+	if next := t.changePage(page.GetFrom(), done, visit); next != nil && !done() {
+		t.sendToSelf(probe.Name(), &messages.TopicPage{From: next, RetryAll: page.GetRetryAll()})
 		return
 	}
 	t.State.TimerSet = false

@@ -17,8 +17,6 @@
 package topic
 
 import (
-	"time"
-
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
@@ -38,7 +36,7 @@ const (
 	// tracedMax is the number of subscribers up to which their turns belong to the publisher's trace.
 	tracedMax = 100
 	// probeAfter is the age from which a batch may be lost.
-	probeAfter = 10 * time.Second
+	probeAfter = protocol.ProbeInterval
 )
 
 var (

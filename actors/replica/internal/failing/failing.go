@@ -112,12 +112,15 @@ func (r *Record) Pause() uint64 {
 		return 1
 	}
 	pause := backoff.Delay[uint64](firstPause, pauseMax, r.Work.GetAttempts()-1)
-	pause = min(pause, r.lastTick-r.firstTick+firstPause)
+	pause = min(pause, r.Lasted()+firstPause)
 	if r.Work.GetHold() != 0 {
 		return min(pause, heldPauseMax)
 	}
 	return pause
 }
+
+// Lasted is the number of ticks between the first and the newest failure.
+func (r *Record) Lasted() uint64 { return r.lastTick - r.firstTick }
 
 // Ends reports whether a reply is the committed end of a timer or task.
 func Ends(reply *messages.Reply) bool {

@@ -4,7 +4,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/feature"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -197,9 +196,7 @@ func (m *Master) startEffects(b *batch) {
 		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
 			m.outbox.Committed(t, b.index)
 		}
-		if isTopicTurn(t, protocol.TopicUnsubscribe) {
-			m.outbox.Unsubscribed(t)
-		}
+		m.outbox.TopicCommitted(t)
 		m.firing.queue.Committed(t)
 		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t, b.index)
 	}

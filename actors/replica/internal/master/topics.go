@@ -47,6 +47,9 @@ func (m *Master) passReceipts() {
 }
 
 func rejectionOfGivenUp(d *messages.Delivery) *messages.Rejection {
+	if d.GetFromKind() == protocol.TopicKind && d.GetGiveUp() == protocol.TakenBackForPause {
+		return &messages.Rejection{Code: protocol.TakenBack, Message: d.GetGiveUp()}
+	}
 	discarded := d.GetGiveUp() == failing.Discarded || d.GetGiveUp() == protocol.DiscardedWithLag
 	if d.GetFromKind() == protocol.TopicKind && !discarded {
 		return &messages.Rejection{Code: protocol.TakenBack, Message: "the topic sends the message again, after: " + d.GetGiveUp()}

@@ -39,6 +39,9 @@ type evidence struct {
 	// work has the timers and tasks that have failed, and sends the actors whose sends have.
 	work  map[*failing.Record]bool
 	sends map[turnLane]bool
+	// first is the tick of the first failure. Until the tick pausedUntil, the topic pausedBy may keep a message that has failed.
+	first, pausedUntil uint64
+	pausedBy           actors.ActorID
 	// reported is set if the actor's watchers need no verdict. watched is set if it has had one.
 	reported, watched bool
 }
@@ -60,7 +63,7 @@ func (vs *verdicts) add(id actors.ActorID, cause string, held bool) *evidence {
 		if pt == nil || (len(vs.actors) >= unwatchedMax && !vs.isWatched(pt, id)) {
 			return nil
 		}
-		e = &evidence{pt: pt, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
+		e = &evidence{pt: pt, first: vs.env.Tick, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
 		vs.actors[id] = e
 	}
 	e.count++
@@ -96,7 +99,7 @@ func (vs *verdicts) workFailed(r *failing.Record) {
 // failedWithin reports whether an actor has failed recently, or has work that still fails.
 func (vs *verdicts) failedWithin(e *evidence, d time.Duration) bool {
 	maps.DeleteFunc(e.work, func(r *failing.Record, _ bool) bool { return !vs.failing.Has(r) })
-	return vs.within(e.last, d) || len(e.work)+len(e.sends) > 0
+	return vs.within(e.last, d) || vs.env.Tick < e.pausedUntil || len(e.work)+len(e.sends) > 0
 }
 
 func (vs *verdicts) within(tick uint64, d time.Duration) bool {
@@ -107,6 +110,19 @@ func (vs *verdicts) within(tick uint64, d time.Duration) bool {
 func (vs *verdicts) sendEnded(t *turn) {
 	if e := vs.actors[t.actor()]; e != nil {
 		delete(e.sends, t.lane(guard.SendOrder))
+		vs.notePause(e, t)
+	}
+}
+
+// notePause keeps a subscriber failing while it backs off in its topic. The repetition of its message is a batch of its own.
+func (vs *verdicts) notePause(e *evidence, t *turn) {
+	if h := t.topicHeader(); t.Delivery.GetGiveUp() == protocol.TakenBackForPause {
+		tick := vs.env.Cfg.Limits.Tick
+		pause := min(vs.env.Tick-e.first, uint64(protocol.SubscriberPauseMax/tick))
+		e.pausedUntil = vs.env.Tick + pause + uint64(2*protocol.ProbeInterval/tick)
+		e.pausedBy = t.From()
+	} else if t.From() == e.pausedBy && h.Alone() {
+		e.pausedUntil = 0
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,7 +77,7 @@ func (o *Outbox) pump(st *stream) bool {
 		o.awaitLoan(st)
 		return true
 	}
-	o.hurryBlocker(st)
+	o.takeBackBlockers(st)
 	o.recallBlocker(st)
 	inWindow := st.sends
 	if n := st.window(&o.env.Cfg.Limits); uint64(len(inWindow)) > n {
@@ -143,7 +144,8 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
 		return false // a receiver that does not answer would bring its whole backlog into memory
 	}
-	if s.recalled && s == st.sends[0] && o.pausedReceivers[to] > o.env.Tick {
+	endsAtOnce := s.backsOff || (s.recalled && s == st.sends[0])
+	if endsAtOnce && o.pausedReceivers[to] > o.env.Tick {
 		return st.inFlight < limits.SendWindow // it ends without its actor
 	}
 	return o.pausedReceivers[to] <= o.env.Tick && o.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
@@ -152,7 +154,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
 	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
-	o.expireKeptFailures()
+	o.checkKeptFailures()
 	o.checkErasures()
 	for p, st := range o.streams {
 		if !st.empty() && !st.throttled && (len(st.sends) > 0 || (!st.starved && st.paused <= o.env.Tick)) {
@@ -209,6 +211,8 @@ func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messa
 	switch {
 	case s.discard:
 		d.GiveUp = s.reasonOfDiscard()
+	case s.backsOff:
+		d.GiveUp = protocol.TakenBackForPause
 	case s.givesUp(&o.env.Cfg.Limits):
 		d.GiveUp = s.failure.Reason()
 	case s.endsRecalled():

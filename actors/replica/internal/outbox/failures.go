@@ -35,6 +35,10 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		s.takenBack, pause = true, 0
 	}
 	s.retryAt = o.env.Tick + pause
+	s.pausedUntil = s.retryAt
+	if s.ofTopic() {
+		o.makeWay(st, s, o.erasedUpTo(st))
+	}
 }
 
 // failureOf returns the record of a send's failures, which it creates if necessary.
@@ -60,7 +64,7 @@ func (o *Outbox) setFailure(st *stream, s *outgoingSend, f *failing.Record) {
 	s.weight += failureBytes
 	o.charge(st, failureBytes)
 	s.failure = f
-	s.failure.RetryNow = func() { s.retryAt = 0 }
+	s.failure.RetryNow = func() { s.retryAt, s.pausedUntil = 0, 0 }
 	s.failure.Behind = func() []*failing.Record {
 		var later []*failing.Record
 		for next := o.last[s.pair()]; next != nil && next != s; next = next.after {

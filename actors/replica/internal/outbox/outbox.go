@@ -108,7 +108,12 @@ type Outbox struct {
 	// receipts has the attempts that their topics don't know of yet, by topic.
 	receipts map[string][]*Attempt
 	// keptFailures is keyed by a topic and its subscriber.
-	keptFailures map[pair]keptFailure
+	keptFailures map[pair]*keptFailure
+	keptUsage    shared.Usage
+	// retries has the ends of pauses that their topics don't know of yet, by topic.
+	retries map[string]*messages.TopicReceipts
+	// loadedAt is the tick of Load.
+	loadedAt uint64
 	// removals are the reports of erased actors' sends for the next entry. removed has the sends of earlier masters' reports,
 	// whose rows may still exist.
 	removals []*messages.Delivered
@@ -124,7 +129,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(), receipts: map[string][]*Attempt{},
-		keptFailures: map[pair]keptFailure{}, removed: map[sendID]bool{},
+		keptFailures: map[pair]*keptFailure{}, retries: map[string]*messages.TopicReceipts{}, removed: map[sendID]bool{},
 	}
 }
 
@@ -132,10 +137,12 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 func (o *Outbox) Close() {
 	o.closed = true
 	o.usage.Set(&o.env.Sends, 0)
+	o.keptUsage.Set(&o.env.KeptFailures, 0)
 }
 
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
+	o.loadedAt = o.env.Tick
 	for _, d := range pt.Base.GetLastSends() {
 		o.numbersOf(streamID{pt.Offset, d.GetPartition()}).newest = d.GetSequence()
 	}

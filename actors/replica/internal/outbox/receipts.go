@@ -24,11 +24,15 @@ func (a *Attempt) needsReceipt() bool {
 	return h.Alone()
 }
 
-// PassReceipts gives each topic its new receipts. run starts a turn of a topic, and later calls done with its reply.
+// PassReceipts gives each topic its new receipts and retries. run starts a turn of a topic, and later calls done with its reply.
 func (o *Outbox) PassReceipts(run func(topic string, request *messages.TopicReceipts, done func(*messages.Reply))) {
-	if len(o.receipts) == 0 {
+	if len(o.receipts)+len(o.retries) == 0 {
 		return
 	}
+	for _, topic := range slices.Sorted(maps.Keys(o.retries)) {
+		run(topic, o.retries[topic], func(*messages.Reply) {}) // checkKeptFailures repeats them
+	}
+	clear(o.retries)
 	for _, topic := range slices.Sorted(maps.Keys(o.receipts)) {
 		for attempts := range slices.Chunk(o.receipts[topic], receiptsMax) {
 			request := &messages.TopicReceipts{}

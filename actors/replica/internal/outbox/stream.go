@@ -56,6 +56,8 @@ type stream struct {
 	paused uint64
 	// lastTried is the number of the send that was tried last. The next pump starts after it, so that no send starves.
 	lastTried uint64
+	// checkedAt is the tick of the last search for failing messages that are in the way.
+	checkedAt uint64
 	// throttled and starved are set while the stream is in those lists of its outbox. borrows is set while it has a loan.
 	throttled, starved, borrows bool
 }
@@ -114,6 +116,9 @@ type outgoingSend struct {
 	unknown bool
 	// blocks is set once a topic's failing message is in the way, and takenBack once it has failed again; see topics.go.
 	blocks, takenBack bool
+	// backsOff is set if its subscriber then backs off. pausedUntil is the tick at which the pause after its failure ends.
+	backsOff    bool
+	pausedUntil uint64
 	// recalled is set once a slow subscriber's message is in the way, and recalling during Outbox.interrupt.
 	recalled, recalling bool
 	// rejected is the send's share of stream.rejected.

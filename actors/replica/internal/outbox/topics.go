@@ -3,18 +3,65 @@ package outbox
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A failing send stops its stream once the window is full. That must not happen to a topic's other subscribers, and need not,
-// because the topic still has the message. So a failing message that is in the way gets one more attempt, and then ends
-// with protocol.TakenBack. The topic sends it again, at the end of the stream.
+// because the topic still has the message. So a failing message that is in the way ends with protocol.TakenBack. The topic sends it
+// again at the end of the stream, after the subscriber's pause; see kept_failures.go.
+//
+// Below feature.SubscriberBackoff, only the first send of a stream is taken back. It gets one more attempt, and is repeated at once.
 
 // takeBackAfter is the number of failures before that attempt. Their pauses limit the rate of these repetitions.
 const takeBackAfter = 3
 
 func (s *outgoingSend) ofTopic() bool { return s.send.GetFromKind() == protocol.TopicKind }
+
+// takeBackBlockers gives up the failing messages of a stream that others wait for.
+func (o *Outbox) takeBackBlockers(st *stream) {
+	if !o.env.Writes(feature.SubscriberBackoff) {
+		o.hurryBlocker(st)
+		return
+	}
+	if o.env.Tick < st.checkedAt+busyTicks {
+		return
+	}
+	st.checkedAt = o.env.Tick
+	erased := o.erasedUpTo(st)
+	if erased == 0 && !o.crowded(st) {
+		return
+	}
+	for _, s := range st.sends[:min(len(st.sends), failingWindow*o.env.Cfg.Limits.SendWindow)] {
+		o.makeWay(st, s, erased)
+	}
+}
+
+// makeWay lets the next attempt give up a send, if it is a failing message in the way. erased is the result of erasedUpTo.
+func (o *Outbox) makeWay(st *stream, s *outgoingSend, erased uint64) {
+	pauses := s.pausedUntil > o.env.Tick && !s.takenBack && !s.failure.Discarding()
+	isMessage := pauses && s.ofTopic() && s.compensated
+	if !isMessage || !o.env.Writes(feature.SubscriberBackoff) {
+		return
+	}
+	switch {
+	case s.send.GetSequence() <= erased: // the message may be the erased one, and then needs no pause
+	case o.crowded(st):
+		s.backsOff = true
+		// A repetition costs several turns, so it skips the shortest pauses.
+		s.pausedUntil = max(s.pausedUntil, o.env.Tick+min(max(s.failure.Lasted(), recallTicks), sendPauseMax))
+	default:
+		return
+	}
+	o.env.Reached("a topic took back a failing message")
+	s.takenBack, s.retryAt = true, 0
+}
+
+// crowded reports whether a stream is short of room in its window or in memory.
+func (o *Outbox) crowded(st *stream) bool {
+	return len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil
+}
 
 // hurryBlocker ends the pause of a stream's first send, if that is a failing message which others wait for.
 func (o *Outbox) hurryBlocker(st *stream) {
@@ -31,7 +78,7 @@ func (o *Outbox) hurryBlocker(st *stream) {
 
 // firstIsInTheWay reports whether others wait for the first send of a stream, or soon will.
 func (o *Outbox) firstIsInTheWay(st *stream) bool {
-	return len(st.sends) > o.env.Cfg.Limits.SendWindow || st.tail != nil || st.sends[0].send.GetSequence() <= o.erasedUpTo(st)
+	return o.crowded(st) || st.sends[0].send.GetSequence() <= o.erasedUpTo(st)
 }
 
 // runsBehindFailure reports whether a waiting send has a handler to run once the failing one is discarded. A subscriber
@@ -57,9 +104,22 @@ func (a *Attempt) isDiscardedLag() bool {
 	return h.DiscardsIfFailing()
 }
 
-// Unsubscribed takes the committed turn in which a topic has lost a subscriber. That actor now ignores its failing
+// TopicCommitted takes any committed turn, and acts on those of topics that concern failing messages.
+func (o *Outbox) TopicCommitted(t *messages.Turn) {
+	switch {
+	case t.GetKind() != protocol.TopicKind:
+	case t.GetMethod() == protocol.TopicUnsubscribe:
+		o.unsubscribed(t)
+	case t.GetMethod() == protocol.TopicErase:
+		o.hurryKeptFailures(t.GetKey()) // the list must not keep an erased message
+	case t.GetCause().GetFired() != nil:
+		o.retryInherited(t.GetKey())
+	}
+}
+
+// unsubscribed takes the committed turn in which a topic has lost a subscriber. That actor now ignores its failing
 // message, so the next attempt need not wait.
-func (o *Outbox) Unsubscribed(t *messages.Turn) {
+func (o *Outbox) unsubscribed(t *messages.Turn) {
 	d := t.GetCause().GetDelivery()
 	topic := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	subscriber := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}

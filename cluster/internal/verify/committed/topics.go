@@ -32,6 +32,8 @@ type subscriber struct {
 	handled uint64
 	// restored is set until it has passed the messages of its backup.
 	restored bool
+	// paused is the send of the failing message from which it backs off, or nil.
+	paused *Work
 }
 
 type topicMessage struct {
@@ -101,12 +103,31 @@ func (l *Log) mayLack(m *topicMessage) bool {
 	return erased && m.index <= at
 }
 
+// pausedMessages returns the failing messages that wait in their topics.
+func (l *Log) pausedMessages() (list []Work) {
+	for _, subscribers := range l.topics {
+		for _, s := range subscribers {
+			if s.paused == nil {
+				continue
+			}
+			number := protocol.ParseTopicHeader(s.paused.Send.GetCorrelationId()).Number
+			if slices.ContainsFunc(s.queue, func(m *topicMessage) bool { return m.number == number && !l.mayLack(m) }) {
+				list = append(list, *s.paused)
+			}
+		}
+	}
+	return list
+}
+
 // messageTaken checks the turn of a topic's send to a subscriber.
 func (l *Log) messageTaken(r *Turn) {
 	name := r.Origin.Actor.Key
 	h := protocol.ParseTopicHeader(r.request.GetCorrelationId())
 	s := l.topics[name][subscription{r.Actor, h.Relation}]
 	why := r.Message.GetRejection()
+	if s != nil && why.GetMessage() == protocol.TakenBackForPause {
+		s.paused = &Work{By: r.Origin, Send: r.request}
+	}
 	if !l.stillRelated(r, relationKey{protocol.TopicsBucket, name}, h.Relation) || why.GetCode() == protocol.TakenBack {
 		return
 	}

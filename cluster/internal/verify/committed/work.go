@@ -42,7 +42,8 @@ func (r *Turn) Started() (list []Work) {
 }
 
 // OpenWork returns the work that has not ended, oldest first.
-func (l *Log) OpenWork() (list []Work) {
+func (l *Log) OpenWork() []Work {
+	list := l.pausedMessages()
 	for _, st := range l.streams {
 		for _, queue := range st.queues {
 			for _, s := range queue {

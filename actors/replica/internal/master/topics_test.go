@@ -1,0 +1,74 @@
+package master
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestFailingSubscribersBackOff(t *testing.T) {
+	const count = 30
+	retry := &messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_RETRY}
+	for name, tc := range map[string]struct {
+		limits shared.Limits
+		resume func(*rooms)
+	}{
+		"a full window, then time": {shared.Limits{SendWindow: 1}, func(r *rooms) { r.advance(2 * time.Minute) }},
+		"full memory, then a failover": {shared.Limits{SendBytes: 8 << 10}, func(r *rooms) {
+			r.failOver()
+			r.advance(protocol.ProbeInterval)
+		}},
+		"an operator's retry": {shared.Limits{SendWindow: 4}, func(r *rooms) {
+			r.call(&messages.Call{Question: &messages.Question{Question: &messages.Question_Failing{Failing: retry}}})
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRooms(t, tc.limits)
+			for i := range count {
+				r.do(strconv.Itoa(i), "subscribe")
+			}
+			r.do("healthy", "subscribe")
+			r.do("ann", "publish fail")
+			r.advance(90 * time.Second)
+			before := r.runs["fail"]
+			for i := range 20 {
+				r.do("ann", "publish next")
+				r.advance(time.Second)
+				if r.done["next"] != i+1 {
+					t.Fatalf("the healthy subscriber has %d of %d messages", r.done["next"], i+1)
+				}
+			}
+			listed := len(slices.Collect(r.failing.Reported))
+			if again := r.runs["fail"] - before; again > count || listed != count {
+				t.Errorf("%d failing subscribers ran %d times in 20 s, and %d are listed", count, again, listed)
+			}
+			r.cured = true
+			tc.resume(r)
+			r.advance(2 * time.Second)
+			if r.done["fail"] != count+1 || r.done["next"] != 20*(count+1) || r.env.KeptFailures.Load() != 0 {
+				t.Errorf("after the cure, these ran: %v; failures take %d bytes", r.done, r.env.KeptFailures.Load())
+			}
+		})
+	}
+}
+
+func TestErasureTakesBackAFailingMessageBehindAFailingSend(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	r.do("other", "send archive fail")
+	r.do("reader", "subscribe")
+	r.do("ann", "publish fail secret")
+	r.erase("ann")
+	if !r.erasuresEnd() {
+		t.Errorf("the erasure is pending; %v have stored sends", r.storedSenders())
+	}
+	r.cured = true
+	r.advance(30 * time.Second)
+	if r.done["fail secret"] > 0 {
+		t.Error("the erased message was delivered")
+	}
+}
