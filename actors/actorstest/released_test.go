@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -47,22 +48,32 @@ var releasedRuns = map[string]releasedRun{
 // a run that needs the higher limits waits for that.
 func TestRunsOfB8f22ad1Finish(t *testing.T) {
 	eachReleased(t, "b8f22ad1/runs.txt", len(releasedRuns), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
-		finishReleasedRun(t, id, entry, finalized, true)
+		finishReleasedRun(t, id, entry, levelOf(3, finalized))
 	})
 }
 
 func TestRunsOfC212614dFinish(t *testing.T) {
 	eachReleased(t, "c212614d/runs.txt", len(releasedRuns)-2, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
-		finishReleasedRun(t, id, entry, true, finalized)
+		finishReleasedRun(t, id, entry, levelOf(4, finalized))
 	})
 }
 
-func TestMapsOfC212614dFinish(t *testing.T) {
+func TestRunsOf909014dbFinish(t *testing.T) {
+	eachReleased(t, "909014db/runs.txt", len(releasedRuns)-2, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+		finishReleasedRun(t, id, entry, levelOf(5, finalized))
+	})
+}
+
+func TestMapsOfC212614dFinish(t *testing.T) { finishReleasedMaps(t, "c212614d/maps.txt", 4) }
+
+func TestMapsOf909014dbFinish(t *testing.T) { finishReleasedMaps(t, "909014db/maps.txt", 5) }
+
+func finishReleasedMaps(t *testing.T, file string, level uint32) {
 	want := map[string]string{"sent": "edcba, paid edcba", "running": "edcba, paid cba", "stopping": ", paid -", "done": "edcba, paid "}
-	eachReleased(t, "c212614d/maps.txt", len(want), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+	eachReleased(t, file, len(want), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
 		p := &payrolls{people: "edcba"}
 		w := actorstest.New(t, p.behavior())
-		w.Load(entry, func() uint32 { return levelOf(true, finalized) })
+		w.Load(entry, func() uint32 { return levelOf(level, finalized) })
 		w.Settle()
 		if id == "running" { // the map has got its digest with its next item
 			p.people = "abcde"
@@ -102,21 +113,18 @@ func eachReleased(t *testing.T, file string, runs int, test func(t *testing.T, i
 	}
 }
 
-func levelOf(level4, level5 bool) uint32 {
-	switch {
-	case !level4:
-		return 3
-	case !level5:
-		return 4
+func levelOf(released uint32, finalized bool) uint32 {
+	if finalized {
+		return ring.Level6
 	}
-	return 5
+	return released
 }
 
-func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level4, level5 bool) {
+func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level uint32) {
 	t.Helper()
 	p, want := &errands{}, releasedRuns[id]
 	w := actorstest.New(t, p.behaviors()...)
-	w.Load(entry, func() uint32 { return levelOf(level4, level5) })
+	w.Load(entry, func() uint32 { return level })
 	status := func() *runpb.Info {
 		info, err := errand.Status(t.Context(), w, id)
 		if err != nil {
@@ -140,7 +148,7 @@ func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level4, l
 			t.Fatalf("got the end and effects %q, want %q", got, want)
 		}
 	}
-	if !level4 {
+	if level < ring.Level4 {
 		wantEnd(want.end)
 		if actorstest.State[*runpb.Run](w, actors.ActorID{Kind: errand.Kind(), Key: id}).GetLevel4() {
 			t.Fatal("the run uses feature level 4 before the upgrade is finalized")
@@ -148,7 +156,7 @@ func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level4, l
 		if status().GetEnded() {
 			return
 		}
-		level4 = true
+		level = levelOf(level, true)
 	}
 	wantEnd(cmp.Or(want.finalEnd, want.end))
 }
