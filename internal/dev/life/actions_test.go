@@ -37,6 +37,7 @@ var actions = []action{
 	{name: "damage a file", run: (*life).damageFile},
 	{name: "set one disk back", run: (*life).setDiskBack},
 	{name: "set all disks back", run: (*life).setAllDisksBack},
+	{name: "stall a log", run: (*life).stallLog},
 	{name: "overload", run: (*life).overload},
 
 	// Members.
@@ -48,6 +49,7 @@ var actions = []action{
 
 	// Releases of the application.
 	{name: "deploy", run: (*life).deployNext},
+	{name: "rename commands", run: (*life).rename},
 	{name: "roll back", run: (*life).rollBack, commands: []string{"failing retry", "workflow retry"}},
 	{name: "rehearse on real requests", run: (*life).rehearseLive, crash: true},
 	{name: "undo a release", run: (*life).undoRelease, commands: []string{"actor undo"}},
@@ -64,6 +66,7 @@ var actions = []action{
 	// Data.
 	{name: "undo", run: (*life).undo, commands: []string{"actor undo"}, crash: true},
 	{name: "restore actors", run: (*life).restoreActors, commands: []string{"actor delete", "actor restore"}, crash: true},
+	{name: "repair followers", run: (*life).repairFollowers, commands: []string{"actor restore", "actor undo"}},
 	{name: "restore a kind", run: (*life).restoreKind, commands: []string{"actor restore"}},
 	{name: "import rows", run: (*life).importRows, commands: []string{"import"}, crash: true},
 	{name: "import an export", run: (*life).importExport, commands: []string{"import"}, crash: true},

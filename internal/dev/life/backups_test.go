@@ -145,7 +145,12 @@ func (l *life) restore(location string, flags ...string) {
 	l.start(l.site.members...)
 	l.awaitStatus("a new cluster", func(r *report) bool { return r.Word == apitypes.Healthy && r.Nodes == firstNodes })
 
-	command := append([]string{"restore", location, "--paused"}, flags...)
+	command := append([]string{"restore", location}, flags...)
+	for _, flag := range []string{"--paused", "--reset-time"} {
+		if l.random.IntN(2) == 0 {
+			command = append(command, flag)
+		}
+	}
 	if l.interrupt(command...).code != cmd.ExitOK && !l.isRestored() {
 		l.run(command...)
 	}

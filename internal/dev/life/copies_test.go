@@ -123,6 +123,17 @@ func findings(tables map[string]table) (map[place]finding, error) {
 	return found, summarize(slices.DeleteFunc(problems, func(err error) bool { return err == nil }))
 }
 
+// findMessages adds the messages that peers have handled.
+func (l *life) findMessages(found map[place]finding) {
+	for key, value := range l.exportAll(app.Peers)[app.Peers] {
+		if key.bucket == app.HeardBucket {
+			entry := &pb.Entry{}
+			l.must(protojson.Unmarshal([]byte(value), entry))
+			found[place{peerID(key.actor), key.entry}] = finding{times: entry.Times}
+		}
+	}
+}
+
 // checkCopies compares every other view of the data with the exports.
 func (l *life) checkCopies(c actors.Directory, exports map[string]table) {
 	exported := time.Now()

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -38,7 +39,7 @@ func (l *life) undo() {
 		if pays && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
 			selected = append(selected, o)
 			for _, e := range o.effects {
-				e.least = 0
+				e.lost = undoneTurn
 			}
 		}
 	})
@@ -105,6 +106,39 @@ func (l *life) restoreActors() {
 	l.insist(l.archive.withKeys("actor", "restore", second.String(), "--at", moment.Format(time.RFC3339Nano), "--yes")...)
 }
 
+// repairFollowers deletes four followers, creates three of them again, and repairs each with other flags.
+// All must end with their subscriptions and watches.
+func (l *life) repairFollowers() {
+	const first = follower(busyTopics * followersPerTopic)
+	name := func(n follower) string { return peerID((first + n).key()).String() }
+	moment := time.Now().Add(clockMargin)
+	l.awaitRecoveryPoint(moment.Add(clockMargin))
+	l.inParallel("deletion", 4, func(u *use, n int) error {
+		f := first + follower(n)
+		if _, err := u.call(app.Retire, f.key(), u.job()); err != nil || n == 3 {
+			return err
+		}
+		return setUp(u, f)
+	})
+	at := moment.Format(time.RFC3339Nano)
+	undo := []string{"actor", "undo", app.Peers, "--method", app.Retire.Name(), "--since", at, "--until", "now"}
+	for _, command := range [][]string{
+		{"actor", "restore", name(0), "--at", at},
+		{"actor", "restore", app.Peers, "--at", at, "--only", name(1), "--split-transactions"},
+		slices.Concat(undo, []string{"--only", name(2), "--overwrite"}),
+		slices.Concat(undo, []string{"--except", name(0), "--except", name(1), "--except", name(2)}),
+	} {
+		command = l.archive.withKeys(append(command, "-o", "json")...)
+		planned, err := summaryOf(l.run(append(command, "--dry-run")...))
+		l.must(err)
+		done, err := summaryOf(l.run(append(command, "--yes")...))
+		l.must(err)
+		if !maps.Equal(planned.Actors, done.Actors) || done.Actors["replaced"]+done.Actors["created"] != 1 {
+			l.t.Fatalf("true: %q reports %v for one actor, and its dry run %v", command, done.Actors, planned.Actors)
+		}
+	}
+}
+
 // restoreKind sets all accounts back to a moment of the workload, which stops first, as the manual says.
 func (l *life) restoreKind() {
 	moment := time.Now()
@@ -115,12 +149,12 @@ func (l *life) restoreKind() {
 		if o.endedBefore(moment.Add(-clockMargin)) {
 			return
 		}
-		o.torn = true // sends, timers and tasks are not restored
 		for _, e := range o.effects {
 			if e.actor.Kind != app.Accounts {
 				continue
 			}
-			e.least = 0
+			o.torn = effectsNotUndone
+			e.lost = afterTheCopy
 			if o.began.After(moment.Add(clockMargin)) {
 				e.most = 0
 			}

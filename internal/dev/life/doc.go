@@ -10,12 +10,14 @@
 //	whole         An operation has all its effects or none, and each balance is the sum of its entries.
 //	alive         New work of every feature ends, and so does a send between each pair of partitions.
 //	              The members of an actor come to equal its open connections, and hear broadcasts.
+//	              Subscribers, watchers and members from the start of the life still get their messages and notices.
 //	copies agree  Queries, lists, indexes, an export, a mirror, a new backup and the archive show the same.
 //	erased        Erased text is in no file of a node, and in no new copy.
 //	true          Commands report what they did. The advice of status, followed literally, ends in HEALTHY.
 //	flat          With old data deleted, memory, disk, goroutines and descriptors stay near their first level.
 //
-// An action may excuse a loss only if the manual does. A seed repeats the story but not its timing, so a
+// An action may excuse a loss only if the manual does, and the test prints how often each excuse was used.
+// A seed repeats the story but not its timing, so a
 // failure keeps the story, the logs and the data, and prints their directory.
 //
 // To add a feature, use it in package app, and list an operation in features. To add a command, run it in

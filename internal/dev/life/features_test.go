@@ -34,6 +34,7 @@ const (
 const (
 	transactionFeature = "transaction"
 	localFeature       = "local transaction"
+	bulletinFeature    = "lasting subscriber"
 	timerFeature       = "timer"
 	personalFeature    = "personal data"
 	forgetFeature      = "erasure by a handler"
@@ -46,19 +47,22 @@ var features = []feature{
 	{"failing command", regularly, fail},
 	{transactionFeature, often, pay},
 	{localFeature, regularly, payWithinTag},
-	{"transaction of a timer", regularly, onceFinalized(settleLater(app.SettleByTimer))},
-	{"transaction of a task", regularly, onceFinalized(settleLater(app.SettleByTask))},
+	{"transaction of a timer", regularly, settleLater(app.SettleByTimer)},
+	{"transaction of a task", regularly, settleLater(app.SettleByTask)},
 	{"rejected transaction", regularly, payAndRefuse},
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
 	{"send with a reply", often, transfer},
 	{"rejected send", regularly, transferAndRefuse},
 	{"send to changing code", regularly, post},
-	{"ask and derived value", regularly, onceFinalized(confirm)},
-	{"topic", regularly, onceFinalized(announce)},
-	{"watch of an actor", regularly, onceFinalized(attend)},
-	{"member that leaves", seldom, onceFinalized(joinAndLeave)},
-	{"member that vanishes", seldom, onceFinalized(joinAndVanish)},
+	{"ask and derived value", regularly, confirm},
+	{"topic", regularly, announce},
+	{bulletinFeature, regularly, deliverToAny},
+	{"lagging subscriber", 4 * seldom, deliverBurst},
+	{"failing subscriber", 20 * seldom, deliverAfterFailures},
+	{"watch of an actor", regularly, attend},
+	{"member that leaves", seldom, joinAndLeave},
+	{"member that vanishes", seldom, joinAndVanish},
 	{timerFeature, regularly, remind},
 	{"schedule", seldom, awaitTick},
 	{"task", regularly, charge},
@@ -121,7 +125,7 @@ func pay(u *use) error {
 	return u.commit(app.Pay, u.job(accounts[1:]...))
 }
 
-// payWithinTag takes one commit, once the cluster is upgraded.
+// payWithinTag takes one commit.
 func payWithinTag(u *use) error {
 	var accounts []string
 	tag := u.random.IntN(busyAccounts)
@@ -142,22 +146,13 @@ func payAllBusy(u *use) error {
 	return u.commit(app.Settle, u.job(accounts[1:]...))
 }
 
-// onceFinalized returns a feature that only makes a deposit until the cluster has the newest feature level.
-func onceFinalized(run func(*use) error) func(*use) error {
-	return func(u *use) error {
-		if !u.workload.life.finalized.Load() {
-			return deposit(u)
-		}
-		return run(u)
-	}
-}
-
 // settleLater returns a feature whose command leaves its transaction to a timer or a task.
 func settleLater(command app.Command) func(*use) error {
 	return func(u *use) error {
 		accounts := u.accounts(2)
 		u.expect(accounts[0], "/set", 0)
 		u.expectPayment("", accounts)
+		u.relayed(u.effects[2])
 		if err := u.commit(command, u.job(accounts[1])); err != nil {
 			return err
 		}
@@ -275,14 +270,15 @@ func transfer(u *use) error {
 func transferBetween(u *use, from, to string) error {
 	u.expect(from, "/debit", -u.amount)
 	u.expect(to, "/credit0", u.amount)
-	u.expect(from, "/receipt", 0)
+	u.relayed(u.expect(from, "/receipt", 0))
 	return u.commit(app.Transfer, u.job(to))
 }
 
 func transferAndRefuse(u *use) error {
 	accounts := u.accounts(2)
 	u.expect(accounts[0], "/debit", -u.amount)
-	u.expect(accounts[0], "/refund", u.amount)
+	u.relayed(u.expect(accounts[0], "/refund", u.amount))
+	u.passes(actors.ActorID{Kind: app.Accounts, Key: accounts[1]})
 	job := u.job(accounts[1])
 	job.Refuse = true
 	return u.commit(app.Transfer, job)
@@ -299,7 +295,7 @@ func confirm(u *use) error {
 	accounts := u.accounts(2)
 	u.expect(accounts[0], "/debit", -u.amount)
 	u.expect(accounts[1], "/credit0", u.amount)
-	u.expect(accounts[0], "/confirmed", 0)
+	u.relayed(u.expect(accounts[0], "/confirmed", 0))
 	return u.commit(app.Confirm, u.job(accounts[1]))
 }
 
@@ -307,7 +303,8 @@ func announce(u *use) error {
 	accounts := u.accounts(2)
 	u.expect(accounts[0], "/debit", -u.amount)
 	u.expect(accounts[1], "/subscribed", 0)
-	u.expect(accounts[1], "/heard", u.amount)
+	u.relayed(u.expect(accounts[1], "/heard", u.amount))
+	u.passes(topicID(app.Jobs.For(u.id)))
 	return u.commit(app.Announce, u.job(accounts[1]))
 }
 
@@ -315,6 +312,7 @@ func attend(u *use) error {
 	account := u.account()
 	u.expect(account, "/entered", 0)
 	u.expect(account, "/left", 0)
+	u.passes(actors.ActorID{Kind: app.Visits, Key: u.id})
 	return u.commit(app.Attend, u.job())
 }
 
@@ -322,7 +320,7 @@ func remind(u *use) error {
 	accounts := u.accounts(2)
 	u.expect(accounts[0], "/set", 0)
 	u.expect(accounts[0], "/debit", -u.amount)
-	u.expect(accounts[1], "/credit0", u.amount)
+	u.relayed(u.expect(accounts[1], "/credit0", u.amount))
 	return u.commit(app.Remind, u.job(accounts[1]))
 }
 
@@ -376,6 +374,8 @@ func expectOrder(u *use, refuse bool) *pb.Job {
 	} else {
 		u.expect(buyer, ".close/deposit", u.amount)
 	}
+	u.relayed(u.effects...)
+	u.workload.life.ledger.change(func() { u.everywhere = true })
 	return job
 }
 
@@ -436,10 +436,8 @@ func enroll(u *use) error {
 	if err := describe(u); err != nil {
 		return err
 	}
-	if u.workload.life.finalized.Load() {
-		if _, err := u.call(app.Share, u.key(), u.job()); err != nil {
-			return err
-		}
+	if _, err := u.call(app.Share, u.key(), u.job()); err != nil {
+		return err
 	}
 	if _, err := u.call(app.Apply, u.account(), u.job(u.key())); refused(err) != nil {
 		return refused(err)

@@ -29,6 +29,7 @@ import (
 func (l *life) checkLaws() {
 	l.startWork()
 	l.sendBetweenAllPartitions()
+	l.inParallel(bulletinFeature, topics, deliver)
 	l.finishWork()
 	c := l.dial()
 	defer c.Close()
@@ -36,15 +37,20 @@ func (l *life) checkLaws() {
 
 	exports := l.exportAll(copiedKinds...)
 	found, err := findings(exports)
+	l.findMessages(found)
 	l.must(errors.Join(law("once", l.ledger.once(found)), law("whole", errors.Join(err, l.ledger.whole(found)))))
 	l.ledger.settle(found)
 	l.await("once: the delivery of all events", l.checkEvents)
+	l.settleEvents()
+	l.checkFollowers()
 	l.checkCopies(c, exports)
 	l.await("erased", l.checkErased)
 	l.noteForgotten()
 	l.heal()
 	l.deleteOldData(c, exports)
 	l.checkRooms(c)
+	l.checkHalls(c)
+	l.checkLocks(c)
 	l.await("flat", l.checkLevels)
 }
 
@@ -159,12 +165,25 @@ func (l *life) checkEvents() error {
 	var problems []error
 	l.ledger.each(func(o *operation) {
 		for _, e := range o.effects {
-			if e.least > 0 && !o.exposed && e.actor.Kind == app.Accounts && !l.events.has(e.place) {
+			if e.eventLost == "" && l.lacksEvent(e) {
 				problems = append(problems, fmt.Errorf("the event of %s is missing", e.place))
 			}
 		}
 	})
 	return summarize(problems)
+}
+
+func (l *life) lacksEvent(e *effect) bool {
+	return !e.eventChecked && e.least > 0 && e.actor.Kind == app.Accounts && !l.events.has(e.place)
+}
+
+func (l *life) settleEvents() {
+	l.ledger.each(func(o *operation) {
+		for _, e := range o.effects {
+			l.ledger.excuses.count(e.eventLost, l.lacksEvent(e))
+			e.eventLost, e.eventChecked = "", true
+		}
+	})
 }
 
 // checkErased searches the files of all nodes and the newest backup. The mirrors equal the exports, which the ledger has checked.

@@ -20,6 +20,13 @@ func TestLedgerJudges(t *testing.T) {
 			l.goBack(o.began.Add(to), o.began.Add(to))
 		}
 	}
+	recovered := func(partition uint64) func(*ledger, *operation) {
+		return func(l *ledger, o *operation) {
+			l.acknowledge(o)
+			p := &plan{Partitions: []plannedPartition{{Partition: partition, Copies: make([]plannedCopy, 1)}}}
+			p.excuse(o, o.began, func(actors.ActorID) uint64 { return 1 })
+		}
+	}
 	cases := []struct {
 		name        string
 		told        func(*ledger, *operation)
@@ -34,7 +41,11 @@ func TestLedgerJudges(t *testing.T) {
 		{"unanswered and kept", unanswered, both, true, true},
 		{"unanswered and lost", unanswered, nil, true, true},
 		{"unanswered and split", unanswered, half, true, false},
-		{"split, although only sends may be", func(_ *ledger, o *operation) { o.torn = true }, half, true, false},
+		{"split, although only sends may be", func(_ *ledger, o *operation) { o.torn = oneSidedSend }, half, true, false},
+		{"lost in a recovery", recovered(1), nil, true, true},
+		{"lost in the recovery of another partition", recovered(2), nil, false, true},
+		{"doubled by a recovery", recovered(1), map[place]finding{debit: {2, -10}, credit: {2, 10}}, false, true},
+		{"split by a recovery whose plan does not say so", recovered(1), half, true, false},
 		{"lost before a backup", goBack(time.Hour), nil, false, true},
 		{"lost after a backup", goBack(-time.Hour), nil, true, true},
 		{"kept after a backup", goBack(-time.Hour), both, false, true},

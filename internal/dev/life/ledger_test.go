@@ -1,10 +1,10 @@
 package life
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 )
 
-// A place is where an effect shows: an entry of an account, or the text of a profile.
+// A place is where an effect shows: an entry of an account, the text of a profile, or a message at a peer.
 type place struct {
 	actor actors.ActorID
 	name  string
@@ -33,20 +33,35 @@ type effect struct {
 	transaction string
 	// receipt is set if a caller was told the effect's log entry.
 	receipt *actors.Receipt
+	// relayed is set if background work of another actor causes the effect, and would cause it again if that work were lost.
+	relayed bool
+	// eventLost excuses a missing event. eventChecked is set once the event has arrived or was excused.
+	eventLost    excuse
+	eventChecked bool
+	// lost and repeated lift the lower and the upper bound until the next check.
+	lost, repeated excuse
 }
 
-const unlimited = math.MaxInt64
+// allows reports whether the effect may have happened so often.
+func (e *effect) allows(times int64) bool {
+	return (times >= e.least || e.lost != "") && (times <= e.most || e.repeated != "")
+}
 
 // An operation is one use of a feature.
 type operation struct {
 	id, feature string
 	effects     []*effect
+	// via are the actors that take part without an effect. With everywhere, they may be in any partition, like the workers of a map.
+	via        []actors.ActorID
+	everywhere bool
 	// The operation was promised at acknowledged, and its caller had seen all effects at ended. Both may stay zero.
 	began, acknowledged, ended time.Time
 	// torn excuses the operation from having all its effects or none, and split excuses its transactions too.
-	torn, split bool
-	// exposed is set if the operation was under way or gone when a history went back. Its events may be missing.
+	torn, split excuse
+	// exposed is set if the operation was under way or gone when a history went back.
 	exposed bool
+	// settled is set once a check has fixed the bounds of all effects.
+	settled bool
 }
 
 // endedBefore reports whether all effects were committed before a time.
@@ -57,6 +72,7 @@ type ledger struct {
 	mu         sync.Mutex
 	operations []*operation
 	count      int
+	excuses    excuses
 }
 
 func (l *ledger) begin(feature string) *operation {
@@ -121,7 +137,7 @@ func (l *ledger) goBack(kept, gone time.Time) {
 		o.exposed = true
 		for _, e := range o.effects {
 			if o.acknowledged.IsZero() || o.acknowledged.After(kept) {
-				e.least = 0
+				e.lost = afterTheCopy
 			}
 			if o.began.After(gone) {
 				e.most = 0
@@ -138,7 +154,7 @@ func (l *ledger) once(found map[place]finding) error {
 		for _, e := range o.effects {
 			got := found[e.place]
 			delete(others, e.place)
-			if got.times < e.least || got.times > e.most || got.amount != got.times*e.amount {
+			if !e.allows(got.times) || got.amount != got.times*e.amount {
 				problems = append(problems, fmt.Errorf("%s (%s, begun at %s) happened %d times with the sum %d, want %d to %d times %d",
 					e.place, o.feature, o.began.Format(clockFormat), got.times, got.amount, e.least, e.most, e.amount))
 			}
@@ -154,40 +170,52 @@ func (l *ledger) once(found map[place]finding) error {
 func (l *ledger) whole(found map[place]finding) error {
 	var problems []error
 	l.each(func(o *operation) {
-		firstOf := map[string]*effect{}
-		for _, e := range o.effects {
-			for _, unit := range o.unitsOf(e) {
-				first, seen := firstOf[unit]
-				if !seen {
-					firstOf[unit] = e
-				} else if found[first.place].times != found[e.place].times {
-					problems = append(problems, fmt.Errorf("the %s is split: %s happened %d times, and %s %d times",
-						unit, first.place, found[first.place].times, e.place, found[e.place].times))
-				}
-			}
+		torn, split := o.differences(found)
+		if torn != nil && o.torn == "" {
+			problems = append(problems, torn)
+		}
+		if split != nil && o.split == "" {
+			problems = append(problems, split)
 		}
 	})
 	return summarize(problems)
 }
 
-// unitsOf names the sets of effects that happen together with e.
-func (o *operation) unitsOf(e *effect) (units []string) {
-	if !o.torn {
-		units = append(units, fmt.Sprintf("operation %s (%s)", o.id, o.feature))
+// differences finds effects that have not happened equally often, in the operation and in one of its transactions.
+func (o *operation) differences(found map[place]finding) (torn, split error) {
+	compare := func(unit string, a, b *effect) error {
+		if found[a.place].times == found[b.place].times {
+			return nil
+		}
+		return fmt.Errorf("the %s (%s) is split: %s happened %d times, and %s %d times",
+			unit, o.feature, a.place, found[a.place].times, b.place, found[b.place].times)
 	}
-	if e.transaction != "" && !o.split {
-		units = append(units, "transaction "+e.transaction)
+	for i, e := range o.effects {
+		torn = cmp.Or(torn, compare("operation "+o.id, o.effects[0], e))
+		// The effects of a transaction are adjacent.
+		if i > 0 && e.transaction != "" && e.transaction == o.effects[i-1].transaction {
+			split = cmp.Or(split, compare("transaction "+e.transaction, o.effects[i-1], e))
+		}
 	}
-	return units
+	return torn, split
 }
 
 // settle makes what was found the expectation of all later checks, so that an excuse covers only one action.
 func (l *ledger) settle(found map[place]finding) {
 	l.each(func(o *operation) {
-		for _, e := range o.effects {
-			e.least = found[e.place].times
-			e.most = e.least
+		if !o.settled {
+			torn, split := o.differences(found)
+			l.excuses.count(o.torn, torn != nil)
+			l.excuses.count(o.split, split != nil)
 		}
+		for _, e := range o.effects {
+			times := found[e.place].times
+			l.excuses.count(e.lost, times < e.least)
+			l.excuses.count(e.repeated, times > e.most)
+			e.lost, e.repeated = "", ""
+			e.least, e.most = times, times
+		}
+		o.settled = true
 		if o.ended.IsZero() {
 			o.ended = time.Now()
 		}

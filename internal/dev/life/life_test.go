@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/client/member"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	"github.com/ringmaster/ringmaster/internal/machine"
@@ -43,16 +43,15 @@ type life struct {
 	// current and released are the builds of the application.
 	current, released string
 	archive           archive
-	// finalized is set once the cluster has the newest feature level.
-	finalized atomic.Bool
 
 	ledger *ledger
 	// work is nil while no workload runs.
-	work    *workload
-	events  *inbox
-	mirrors map[string]*mirror
-	// residents start once the upgrade is finalized.
+	work      *workload
+	events    *inbox
+	mirrors   map[string]*mirror
 	residents residents
+	// tenants has the only member of each hall.
+	tenants [halls]*member.Member
 	// endpoints has the URL of each subscription.
 	endpoints map[string]string
 	// secrets are all texts that the operator has erased, and forgotten those that handlers erased in the previous step.
@@ -83,7 +82,6 @@ func TestLife(t *testing.T) {
 	l.build()
 	end := time.Now().Add(*duration)
 	if *only != "" {
-		l.finalized.Store(true)
 		l.found(l.current)
 		for name := range strings.SplitSeq(*only, ",") {
 			l.take(actionNamed(t, strings.TrimSpace(name)))
@@ -100,7 +98,9 @@ func TestLife(t *testing.T) {
 		}
 		l.take(deck[0])
 	}
-	t.Logf("%d actions and %d operations obeyed all laws\n%s%s", l.step, l.ledger.count, l.levels.report(), l.coverage.report())
+	l.eachFollower("the lasting watches", func(u *use, f follower) error { return u.deleteChild(f, lastingChild) })
+	t.Logf("%d actions and %d operations obeyed all laws\n%s%s%s",
+		l.step, l.ledger.count, l.levels.report(), l.coverage.report(), l.ledger.excuses.report())
 }
 
 // shuffled returns each action once, so that a long life takes them all.
@@ -161,7 +161,9 @@ func (l *life) close() {
 
 // recordState adds to the story what an operator would look at first.
 func (l *life) recordState() {
-	commands := []string{"status", "failing", "tasks", "subscription list -o wide", "workflow list", "backup schedule show", "events"}
+	commands := []string{
+		"status", "failing", "tasks", "topics", "subscription list -o wide", "workflow list", "backup schedule show", "events",
+	}
 	for _, command := range commands {
 		l.attempt(context.Background(), strings.Fields(command)...) // the test's context has ended
 	}
@@ -177,6 +179,11 @@ func (l *life) found(program string) {
 	l.must(l.site.open(l.ctx))
 	l.heal()
 	l.subscribe()
+	l.eachFollower("the first relations", setUp)
+	for hall := range halls {
+		l.enterHall(hall)
+	}
+	l.startResidents()
 	l.startArchive()
 }
 

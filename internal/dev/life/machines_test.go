@@ -14,6 +14,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/dev/life/app"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // This file has the faults of machines, and overload.
@@ -235,6 +237,29 @@ func (l *life) setAllDisksBack() {
 	l.ledger.goBack(kept, gone)
 	l.start(l.site.members...)
 	l.awaitReady(l.site.members...)
+}
+
+// stallLog gives a node a collector that stops reading its log, and later exits. Restarts of a peer make the node log.
+func (l *life) stallLog() {
+	node := l.anyMember()
+	path := l.site.path("log-pipe")
+	testkit.Execute(l.t, "", "mkfifo", path)
+	defer os.Remove(path)
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	l.must(err)
+	defer pipe.Close()
+	l.redeploy(func(d *deployment) { d.logPipe = path })
+	l.restart(node)
+	l.redeploy(func(d *deployment) { d.logPipe = "" })
+
+	go pipe.Write(make([]byte, 4*mebibyte)) // keeps the pipe full until it is closed
+	l.restart(l.site.without(node)[0])
+	l.heal()
+	l.run("call", app.Accounts+"/none", app.State.Name(), "--addr", l.site.addressOf(node))
+	l.must(pipe.Close())
+	l.restart(l.site.without(node)[1])
+	l.heal()
+	l.restart(node)
 }
 
 // overload sends a crowd to one account, with the features that end in one call.

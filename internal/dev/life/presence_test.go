@@ -28,7 +28,6 @@ const rooms, residentsPerRoom = 2, 2
 
 // residents are the clients that stay through all actions, even those that end the workload.
 type residents struct {
-	start   sync.Once
 	running sync.WaitGroup
 	// newest has the newest membership of each.
 	newest [rooms][residentsPerRoom]atomic.Pointer[member.Member]
@@ -60,12 +59,16 @@ func (l *life) reside(room int, newest *atomic.Pointer[member.Member]) {
 	}
 }
 
-// joinRoom returns a member that knows the machines so far. The founder is among them.
-func (l *life) joinRoom(ctx context.Context, room int) (*member.Member, error) {
-	return member.Join(ctx, member.Config{Nodes: l.site.Addresses(), TLS: l.site.adminTLS}, app.Arrive, strconv.Itoa(room), &pb.Job{})
+// memberConfig has the machines so far. The founder is among them.
+func (l *life) memberConfig() member.Config {
+	return member.Config{Nodes: l.site.Addresses(), TLS: l.site.adminTLS}
 }
 
-// joinAndLeave repeats after any error: a node may not know of the upgrade or of a new certificate yet.
+func (l *life) joinRoom(ctx context.Context, room int) (*member.Member, error) {
+	return member.Join(ctx, l.memberConfig(), app.Arrive, strconv.Itoa(room), &pb.Job{})
+}
+
+// joinAndLeave repeats after any error: a node may not know of a new certificate yet.
 func joinAndLeave(u *use) error {
 	return u.retry(func(ctx context.Context) error {
 		m, err := u.workload.life.joinRoom(ctx, u.random.IntN(rooms))
@@ -116,9 +119,6 @@ func (l *life) vanishAt(ctx context.Context, address string, room int) error {
 
 // checkRooms waits until only the residents are members, and hear each other.
 func (l *life) checkRooms(c actors.Client) {
-	if !l.finalized.Load() {
-		return
-	}
 	for room := range rooms {
 		l.await("alive: members that equal the open connections, and their broadcasts", func() error { return l.checkRoom(c, room) })
 	}
@@ -126,13 +126,6 @@ func (l *life) checkRooms(c actors.Client) {
 
 func (l *life) checkRoom(c actors.Client, room int) error {
 	key := strconv.Itoa(room)
-	attendance, err := app.Attendance.Call(l.ctx, c, key, &pb.Job{})
-	if err != nil {
-		return err
-	}
-	if attendance.Text != "" {
-		l.t.Fatalf("once: in room %d, %s", room, attendance.Text)
-	}
 	var members []*member.Member
 	var ids []string
 	for i := range residentsPerRoom {
@@ -142,8 +135,11 @@ func (l *life) checkRoom(c actors.Client, room int) error {
 		}
 	}
 	slices.Sort(ids)
-	if len(ids) < residentsPerRoom || !slices.Equal(ids, attendance.Accounts) {
-		return fmt.Errorf("room %d has the members %q, and the residents %q", room, attendance.Accounts, ids)
+	if len(ids) < residentsPerRoom {
+		return fmt.Errorf("only the residents %q have joined room %d", ids, room)
+	}
+	if err := l.requireMembers(c, app.Attendance, key, ids...); err != nil {
+		return err
 	}
 	return l.checkBroadcasts(c, key, members[0], members[1])
 }

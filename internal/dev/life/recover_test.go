@@ -19,33 +19,43 @@ type plan struct {
 	Asked, Lost, Obstacles []string
 	Confirm                string
 	ConfirmReset           string `json:"confirm_reset"`
-	Partitions             []struct {
-		Partition uint64
-		Copies    []struct {
-			LastIndex uint64 `json:"last_index"`
-		}
-	}
-	Split turnview.SplitReport
+	Partitions             []plannedPartition
+	Split                  turnview.SplitReport
 }
 
-// mayLose reports whether the plan announces that an effect may be lost.
-func (p *plan) mayLose(partition uint64, e *effect) bool {
-	for _, affected := range p.Partitions {
-		if affected.Partition == partition {
-			return len(affected.Copies) == 0 || e.receipt == nil || e.receipt.Index > affected.Copies[0].LastIndex
+// A plannedPartition has lost its majority. Its most complete copy comes first.
+type plannedPartition struct {
+	Partition uint64
+	Copies    []plannedCopy
+}
+
+type plannedCopy struct {
+	LastIndex uint64 `json:"last_index"`
+}
+
+// find returns nil for a partition that has kept its majority.
+func (p *plan) find(partition uint64) *plannedPartition {
+	for i := range p.Partitions {
+		if p.Partitions[i].Partition == partition {
+			return &p.Partitions[i]
 		}
 	}
-	return e.receipt == nil // it may wait for a send that is lost
+	return nil
+}
+
+// mayLose reports whether the plan announces that an effect of an affected operation may be lost.
+func (p *plan) mayLose(partition uint64, e *effect) bool {
+	if e.receipt == nil {
+		return true // it may wait for a send that is lost
+	}
+	affected := p.find(partition)
+	return affected != nil && e.receipt.Index > affected.Copies[0].LastIndex
 }
 
 // empties reports whether a partition has no replica left.
 func (p *plan) empties(partition uint64) bool {
-	for _, affected := range p.Partitions {
-		if affected.Partition == partition {
-			return len(affected.Copies) == 0
-		}
-	}
-	return false
+	affected := p.find(partition)
+	return affected != nil && len(affected.Copies) == 0
 }
 
 // maySplit reports whether the plan names an actor of an operation in a split transaction, or says that it can't tell.
@@ -64,9 +74,18 @@ func (l *life) recoverMajority() {
 	l.resize(max(len(l.site.members), firstNodes))
 	group := l.anyGroup(func([]string) bool { return true })
 	lagging, lost := group[0], group[1:]
+	// The lagging node has the topics' messages and the locks' holders. It misses the deliveries, the departures and new watches.
+	release := l.takeLocks()
+	l.eachFollower("failing subscribers", breakFor(time.Hour))
+	l.inParallel(bulletinFeature, topics, publish)
+	l.letWork(1)
 	since := time.Now()
 	l.kill(lagging)
-	l.letWork(4)
+	l.fixFollowers()
+	l.inParallel(bulletinFeature, topics, deliver)
+	l.eachFollower("late watches", func(u *use, f follower) error { return supervise(u, f, lateChild) })
+	release()
+	l.letWork(2)
 	l.kill(lost...)
 	l.abandonWork()
 	l.start(lagging)
@@ -120,7 +139,7 @@ func (l *life) recoverWithout(lost []string, since time.Time) {
 		}
 		return nil
 	})
-	l.excuse(p, since.Add(-clockMargin))
+	l.ledger.each(func(o *operation) { p.excuse(o, since.Add(-clockMargin), l.partitionOf) })
 	emptied := slices.ContainsFunc(l.allPartitions(), p.empties)
 	if emptied {
 		reset := l.awaitPlan(func(p *plan) bool { return p.ConfirmReset != "" })
@@ -129,6 +148,9 @@ func (l *life) recoverWithout(lost []string, since time.Time) {
 	for _, node := range lost {
 		l.join(node)
 	}
+	l.replaceLostPeers(p)
+	l.replaceLostTenants(p)
+	l.fixFollowers()
 	l.heal()
 	if p.empties(1) {
 		l.subscribe() // the manual says so
@@ -158,27 +180,39 @@ func (l *life) awaitPlan(ready func(*plan) bool) (p *plan) {
 	return p
 }
 
-// excuse allows the losses that a plan announces.
-func (l *life) excuse(p *plan, since time.Time) {
-	l.ledger.each(func(o *operation) {
-		exposed := !o.endedBefore(since)
-		emptied := false
-		for _, e := range o.effects {
-			partition := l.partitionOf(e.actor)
-			if p.empties(partition) || (exposed && p.mayLose(partition, e)) {
-				e.least = 0
-			}
-			// Work whose result is lost runs again, and so may a call whose idempotency key is lost.
-			if exposed && e.receipt == nil && e.most > 0 {
-				e.most = unlimited
-			}
-			emptied = emptied || p.empties(partition)
+// excuse allows the losses that a plan announces for an operation. Only entries since a time may be lost.
+func (p *plan) excuse(o *operation, since time.Time, partitionOf func(actors.ActorID) uint64) {
+	isAffected := func(id actors.ActorID) bool { return p.find(partitionOf(id)) != nil }
+	affected := o.everywhere || slices.ContainsFunc(o.via, isAffected) ||
+		slices.ContainsFunc(o.effects, func(e *effect) bool { return isAffected(e.actor) })
+	recent := !o.endedBefore(since)
+	exposed := affected && recent
+	if exposed {
+		o.exposed, o.torn = true, oneSidedSend
+	}
+	if exposed && p.maySplit(o) {
+		o.split = splitTransaction
+	}
+	for i, e := range o.effects {
+		partition := partitionOf(e.actor)
+		switch {
+		case p.empties(partition):
+			e.lost = lostPartition
+			o.exposed, o.settled = true, false
+			o.torn, o.split = lostPartition, lostPartition
+		case exposed && p.mayLose(partition, e):
+			e.lost = lostEntry
 		}
-		// The plan lists neither ordinary sends nor the parts in partitions without a replica.
-		o.torn = o.torn || exposed || emptied
-		o.split = o.split || emptied || (exposed && p.maySplit(o))
-		o.exposed = o.exposed || exposed || emptied
-	})
+		// A node may still repeat a call without an answer, whose first turn is lost with its idempotency key.
+		retried := o.acknowledged.IsZero() && (i > 0 || len(o.via) > 0)
+		if exposed && (e.relayed || retried) {
+			e.repeated = repeatedWork
+		}
+		// Partition 1 stores the subscriptions.
+		if recent && (isAffected(e.actor) || p.empties(1)) {
+			e.eventLost = eventGap
+		}
+	}
 }
 
 // deleteStrandedRuns removes the runs from before a recovery that wait for a lost send.
@@ -196,6 +230,9 @@ func (l *life) deleteStrandedRuns() {
 	}
 	if l.poll(grace, ended) == nil {
 		return
+	}
+	for range open {
+		l.ledger.excuses.count(oneSidedSend, true)
 	}
 	l.await("the deletion of stranded runs", func() error {
 		for _, run := range open {

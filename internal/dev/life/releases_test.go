@@ -68,7 +68,6 @@ func (l *life) finalize() {
 		}
 		return nil
 	})
-	l.finalized.Store(true)
 }
 
 // deployNext adds or drops an index, and starts new runs with the other version.
@@ -77,6 +76,15 @@ func (l *life) deployNext() {
 		d.release.Number++
 		d.manualMoves = false
 	})
+}
+
+// rename deploys a release without the commands that subscriptions and watches have stored. Messages fail until each
+// follower subscribes again.
+func (l *life) rename() {
+	l.rollOut(func(d *deployment) { d.release.Renamed = !d.release.Renamed })
+	l.inParallel(bulletinFeature, topics, publish)
+	l.awaitOutput(app.Peers+"/", "failing")
+	l.eachFollower("new commands", setUp)
 }
 
 // rollBack deploys a broken release, finds its symptoms, and returns to the previous one.

@@ -38,6 +38,8 @@ type deployment struct {
 	partitions   int
 	manualMoves  bool
 	awaitRestore bool
+	// logPipe gets the log instead of its file, if set.
+	logPipe string
 }
 
 // A site is the machines of a secure cluster, and the files of its operator.
@@ -73,11 +75,14 @@ func (s *site) deploy(d deployment) error {
 	if err != nil {
 		return err
 	}
-	name := ""
-	if d.name != "" { // the released program lacks the setting
-		name = "RINGMASTER_RELEASE=" + d.name
+	script := fmt.Sprintf("export %s='%s'\n", app.ReleaseVariable, release)
+	if d.name != "" {
+		script += "export RINGMASTER_RELEASE=" + d.name + "\n"
 	}
-	script := fmt.Sprintf("export %s='%s' %s\nexec '%s' \"$@\"\n", app.ReleaseVariable, release, name, d.program)
+	if d.logPipe != "" {
+		script += fmt.Sprintf("exec >'%s' 2>&1\n", d.logPipe)
+	}
+	script += fmt.Sprintf("exec '%s' \"$@\"\n", d.program)
 	return os.WriteFile(s.path("start"), []byte(script), 0o600)
 }
 

@@ -97,7 +97,7 @@ func (l *life) fork() {
 			for _, repeated := range u.effects[1:] {
 				repeated.least, repeated.most = 2, 2
 			}
-			u.torn = true
+			u.torn = forkRepeatsEffect
 		})
 		return awaitOrder(u, u.id+"-fork")
 	})

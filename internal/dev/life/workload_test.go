@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -40,11 +41,8 @@ type workload struct {
 	ended atomic.Int64
 }
 
-// startWork starts a workload and the residents, unless they run.
+// startWork starts a workload, unless one runs.
 func (l *life) startWork() {
-	if l.finalized.Load() {
-		l.residents.start.Do(l.startResidents)
-	}
 	if l.work != nil {
 		return
 	}
@@ -126,6 +124,23 @@ func (l *life) alongside(name string, run func(*use) error) {
 	if err := l.work.use(ctx, feature{name: name, run: run}, rand.New(rand.NewPCG(l.random.Uint64(), 0))); err != nil {
 		l.t.Fatalf("%s: %v", name, err)
 	}
+}
+
+// inParallel runs n operations with a client of their own, and waits for them. It needs no workload.
+// The operations end for the ledger at the next check, so they may leave effects under way.
+func (l *life) inParallel(name string, n int, run func(u *use, i int) error) {
+	ctx, cancel := context.WithTimeout(l.ctx, *patience)
+	defer cancel()
+	w := &workload{life: l, client: l.dial(), step: l.step}
+	defer w.client.Close()
+	errs := make([]error, n)
+	var callers sync.WaitGroup
+	for i := range n {
+		u := &use{workload: w, ctx: ctx, operation: l.ledger.begin(name)}
+		callers.Go(func() { errs[i] = run(u, i) })
+	}
+	callers.Wait()
+	l.must(law(name, summarize(slices.DeleteFunc(errs, func(err error) bool { return err == nil }))))
 }
 
 // letWork waits until the workload has ended about a second's worth of operations, n times.
@@ -241,6 +256,20 @@ func (u *use) expectPayment(step string, accounts []string) {
 	})
 }
 
+// passes tells the ledger of actors that take part without an effect.
+func (u *use) passes(ids ...actors.ActorID) {
+	u.workload.life.ledger.change(func() { u.via = append(u.via, ids...) })
+}
+
+// relayed tells the ledger that background work of other actors causes some effects.
+func (u *use) relayed(effects ...*effect) {
+	u.workload.life.ledger.change(func() {
+		for _, e := range effects {
+			e.relayed = true
+		}
+	})
+}
+
 func (u *use) acknowledge() { u.workload.life.ledger.acknowledge(u.operation) }
 
 // errNotYet makes retry repeat an attempt.
@@ -311,16 +340,15 @@ func (u *use) awaitEntries() error {
 	return nil
 }
 
-// awaitEntry waits with a live query. At a master of release 0.4.0, such a query can stop for good at the end of a transaction.
-// So until the upgrade, each attempt has another request, which makes it another query.
+// awaitEntry waits with a live query.
 func (u *use) awaitEntry(e *effect) error {
-	var variant int64
+	query := app.Lookup
+	if e.actor.Kind == app.Peers {
+		query = app.Heard
+	}
 	return u.retry(func(ctx context.Context) error {
-		if !u.workload.life.finalized.Load() {
-			variant++
-		}
 		exists := func(entry *pb.Entry) bool { return entry.Times > 0 }
-		_, err := app.Lookup.WaitUntil(ctx, u.workload.client, e.actor.Key, &pb.Job{Id: e.name, Amount: variant}, exists)
+		_, err := query.WaitUntil(ctx, u.workload.client, e.actor.Key, &pb.Job{Id: e.name}, exists)
 		return err
 	})
 }

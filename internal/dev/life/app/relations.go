@@ -7,7 +7,7 @@ import (
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
 )
 
-// The methods that use asks, topics, watches and derived values. The newest release gets relations.go.released instead.
+// The methods that use asks, topics, watches and derived values.
 var (
 	// Confirm books "debit", and sends "credit0". After the reply, it asks for that entry, and books "confirmed" if it exists.
 	Confirm = command("Confirm")
@@ -25,7 +25,8 @@ var (
 	left       = actors.NewInternalCommand[*actors.Notice, *pb.Job](Accounts, "Left")
 	shared     = actors.NewInternalCommand[*pb.Job, *pb.Job](Profiles, "Shared")
 
-	jobs   = actors.NewTopic[*pb.Job]("jobs")
+	// Jobs has a topic for each job.
+	Jobs   = actors.NewTopic[*pb.Job]("jobs")
 	parsed = actors.NewDerived(strconv.Atoi)
 )
 
@@ -65,18 +66,18 @@ func announce(tx *accountTx, m *pb.Job) (*pb.Job, error) {
 
 func onSubscribe(tx *accountTx, m *pb.Job) (*pb.Job, error) {
 	book(tx, m.Id+"/subscribed", 0)
-	jobs.For(m.Id).Subscribe(tx, heard)
+	Jobs.For(m.Id).Subscribe(tx, heard)
 	return m, nil
 }
 
 func onSubscribed(tx *accountTx, m *pb.Job) (*pb.Job, error) {
-	jobs.For(m.Id).Publish(tx, m)
+	Jobs.For(m.Id).Publish(tx, m)
 	return m, nil
 }
 
 func onHeard(tx *accountTx, m *pb.Job) (*pb.Job, error) {
 	book(tx, m.Id+"/heard", m.Amount)
-	jobs.For(m.Id).Unsubscribe(tx)
+	Jobs.For(m.Id).Unsubscribe(tx)
 	return m, nil
 }
 
@@ -97,7 +98,7 @@ func onLeft(tx *accountTx, n *actors.Notice) (*pb.Job, error) {
 func profileRelations() []actors.Option {
 	return []actors.Option{
 		actors.On(Share, func(tx *actors.Tx[*pb.Note], m *pb.Job) (*pb.Job, error) {
-			topic := jobs.For(m.Id)
+			topic := Jobs.For(m.Id)
 			topic.Subscribe(tx, shared)
 			topic.Publish(tx, &pb.Job{Text: tx.State.Text})
 			return m, nil

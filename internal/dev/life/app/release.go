@@ -18,6 +18,8 @@ type Release struct {
 	Schema uint64 `json:"schema"`
 	// Broken makes the receiver of Post and the function of Order panic.
 	Broken bool `json:"broken"`
+	// Renamed gives other names to the commands with which peers subscribe and watch.
+	Renamed bool `json:"renamed"`
 }
 
 // ReleaseVariable is the environment variable that has a process's Release as JSON.
@@ -25,7 +27,7 @@ const ReleaseVariable = "LIFE_RELEASE"
 
 // Behaviors returns all kinds of a release.
 func (r Release) Behaviors() []*actors.Behavior {
-	return []*actors.Behavior{r.account(), r.profile(), visit(), clock(), room(), r.order(), shipment(), onboarding()}
+	return []*actors.Behavior{r.account(), r.profile(), visit(), clock(), room(), hall(), r.peer(), r.order(), shipment(), onboarding()}
 }
 
 // persistent is the policy of all tasks.

@@ -8,8 +8,24 @@ import (
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
 )
 
-// Rooms is the kind with members. The newest release gets rooms.go.released instead.
-const Rooms = "room"
+// The kinds with members. The grace period of halls outlasts every action.
+const (
+	Rooms = "room"
+	Halls = "hall"
+)
+
+// A Join is the first command of a kind's presence.
+type Join = actors.Command[*pb.Job, *actors.Rights]
+
+// The methods of halls.
+var (
+	// MoveIn is the join.
+	MoveIn = actors.NewCommand[*pb.Job, *actors.Rights](Halls, "MoveIn")
+	// Tenants is like Attendance.
+	Tenants = actors.NewQuery[*pb.Job, *pb.Job](Halls, "Tenants")
+
+	moveOut = actors.NewCommand[*actors.Departure, *pb.Job](Halls, "MoveOut")
+)
 
 // The methods and the broadcast of rooms.
 var (
@@ -41,6 +57,16 @@ func room() *actors.Behavior {
 		actors.On(depart, onDepart),
 		actors.On(Greet, greet),
 		actors.Read(Attendance, attendance),
+	)
+}
+
+func hall() *actors.Behavior {
+	return actors.Define(Halls,
+		actors.Presence(MoveIn, moveOut, time.Hour),
+		actors.NewBroadcast[*pb.Job](Halls, Wave.Name()),
+		actors.On(MoveIn, onArrive),
+		actors.On(moveOut, onDepart),
+		actors.Read(Tenants, attendance),
 	)
 }
 
