@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -15,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -26,18 +24,17 @@ const transactionsLevel = 4
 
 // format4 is a cluster of the program in testdata/format4.
 type format4 struct {
-	*upgrading
-	// dir has the archive and the gates.
-	dir  string
+	*operating
 	feed counterFeed
 }
 
 // upgradeFormat4 lets each program finish the work that the other has begun.
-func upgradeFormat4(t *testing.T, release testkit.Release) {
+func upgradeFormat4(t *testing.T, release testkit.Release, level uint32) {
 	const folder = "cluster/chaos/testdata/format4"
 	older := release.Build(t, folder, folder)
 	newer := testkit.Build(t, folder)
 	u := startFormat4(t, older)
+	u.level = level
 	u.openMap("upgraded")
 	u.openMap("finalized")
 	u.underLoad(func() { u.restart(older, "n1") }) // a start writes a table
@@ -61,7 +58,7 @@ func upgradeFormat4(t *testing.T, release testkit.Release) {
 	u.state("n1", "not-finalized")
 	u.checkFeed()
 	u.underLoad(u.finalize)
-	for i, count := range u.added { // the new level starts a new copy
+	for i, count := range u.added { // level 5 starts a new copy
 		u.awaitChange(i, count)
 	}
 	u.finishMap("finalized")
@@ -71,47 +68,15 @@ func upgradeFormat4(t *testing.T, release testkit.Release) {
 
 // startFormat4 starts a cluster with an archive and a feed.
 func startFormat4(t *testing.T, program string) *format4 {
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
-	t.Cleanup(cancel)
-	dir := t.TempDir()
-	p, err := StartProcesses(ctx, ProcessConfig{
-		Program: program, Dir: t.TempDir(), Nodes: 3, Partitions: upgradePartitions, Flags: []string{"--task-handover", "0"},
-	})
-	if p != nil {
-		t.Cleanup(func() { p.Close() })
-	}
-	u := &format4{upgrading: &upgrading{t: t, ctx: ctx, p: p, level: transactionsLevel}, dir: dir}
-	u.require(err)
-	u.awaitNodes()
+	cfg := ProcessConfig{Program: program, Nodes: 3, Partitions: upgradePartitions, Flags: []string{"--task-handover", "0"}}
+	u := &format4{operating: startOperating(t, cfg)}
 	u.open()
 	u.writeValues()
 	receiver := httptest.NewServer(&u.feed)
 	t.Cleanup(receiver.Close)
 	u.run("subscription", "create", "counts", "--kind", "counter", "--changes", "--url", receiver.URL)
-	u.run("backup", "schedule", "set", filepath.Join(dir, "archive"), "--every", "24h", "--log-every", "1s")
-	u.awaitArchive()
+	u.startArchive()
 	return u
-}
-
-func (u *format4) require(err error) {
-	u.t.Helper()
-	if err != nil {
-		u.t.Fatal(err)
-	}
-}
-
-// run runs a command of the program that was started last.
-func (u *format4) run(args ...string) {
-	u.t.Helper()
-	testkit.Execute(u.t, u.dir, u.p.cfg.Program, append(args, "--addr", u.p.Addresses()[0], "--timeout", "2m")...)
-}
-
-func (u *format4) awaitNodes() {
-	u.t.Helper()
-	for _, node := range u.p.Nodes() {
-		u.wait(node+" to be ready", func() bool { return u.p.Ready(u.ctx, node) })
-	}
-	u.whole("the cluster")
 }
 
 func (u *format4) underLoad(step func()) {
@@ -191,21 +156,6 @@ func (u *format4) repairTables(program, node string) {
 		log, _ := os.ReadFile(filepath.Join(u.p.cfg.Dir, node, "log"))
 		return strings.Contains(string(log), "its parity file")
 	})
-}
-
-// awaitArchive returns the present time once the archive has passed it.
-func (u *format4) awaitArchive() time.Time {
-	u.t.Helper()
-	now := time.Now().Add(time.Second) // --at may end a second early
-	var v backups.View
-	u.wait("the archive", func() bool {
-		err := ask(u.ctx, http.MethodGet, u.p.Addresses()[0], backups.Path, nil, &v)
-		return err == nil && v.Archive != nil && v.Archive.RecoveryPoint.After(now)
-	})
-	if len(v.Archive.Gaps) > 0 {
-		u.t.Errorf("the archive has the gaps %v", v.Archive.Gaps)
-	}
-	return now
 }
 
 // counterState is the JSON form of a counter.

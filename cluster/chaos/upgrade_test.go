@@ -38,8 +38,12 @@ func TestUpgrade(t *testing.T) {
 	for commit := range strings.FieldsSeq(*upgradeFrom) {
 		t.Run(commit, func(t *testing.T) {
 			release := testkit.OpenRelease(t, commit)
-			if level := upgradeCluster(t, release.Build(t, "cmd/ringmaster"), newer); level >= transactionsLevel {
-				upgradeFormat4(t, release)
+			level := upgradeCluster(t, release.Build(t, "cmd/ringmaster"), newer)
+			if level >= transactionsLevel {
+				t.Run("format 4", func(t *testing.T) { upgradeFormat4(t, release, level) })
+			}
+			if level >= relationsLevel {
+				t.Run("format 5", func(t *testing.T) { upgradeFormat5(t, release, level) })
 			}
 		})
 	}
