@@ -221,8 +221,9 @@ builds: ## build the program as 'go install' does, and for macOS and Windows
 	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=windows $(GO) build -o /dev/null ./cmd/ringmaster
 
-upgrade: ## upgrade real processes from each RELEASE and back, under load
+upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back, under load, and call new nodes with its packages
 	$(GO) test ./cluster/chaos -count=1 -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'
+	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestReleasedPackages$$' -args -clients.releases='$(RELEASE)' -clients.commands=1000
 
 life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story
 	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED)

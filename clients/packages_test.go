@@ -52,11 +52,8 @@ func TestPackages(t *testing.T) {
 		t.Skip("needs Node.js, Python and Chromium: make clients")
 	}
 	s := newStage(t)
-	s.install(t)
-	s.nodes.AwaitReady(limited(t))
-	for _, file := range []string{"api.ts", "javascript/api.js", "javascript/api.cjs", "api.py"} {
-		s.run(t, os.Args[0], "kinds", "types", file, "--addr", s.nodes.Addrs[0], "--token-file", "admin.token")
-	}
+	s.install(t, ".")
+	s.writeTypes(t)
 	t.Run("types", func(t *testing.T) {
 		s.run(t, tool(t, "tsc"))
 		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py", "forking_worker.py",
@@ -70,11 +67,26 @@ func TestPackages(t *testing.T) {
 		"--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
 
 	t.Run("conformance", s.testConformance)
+	s.testScripts(t)
+	t.Run("Chromium", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/browser.test.js")) })
+	s.testWorkers(t)
+}
+
+func (s *stage) writeTypes(t *testing.T) {
+	s.nodes.AwaitReady(limited(t))
+	for _, file := range []string{"api.ts", "javascript/api.js", "javascript/api.cjs", "api.py"} {
+		s.run(t, os.Args[0], "kinds", "types", file, "--addr", s.nodes.Addrs[0], "--token-file", "admin.token")
+	}
+}
+
+func (s *stage) testScripts(t *testing.T) {
 	t.Run("CommonJS", func(t *testing.T) { s.run(t, "node", "commonjs.cjs") })
 	t.Run("Node.js", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/client.test.js")) })
 	t.Run("Node.js socket", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/socket.test.js")) })
 	t.Run("Python", func(t *testing.T) { s.run(t, python, "-W", "error", "-m", "unittest", "-v", "client_test") })
-	t.Run("Chromium", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/browser.test.js")) })
+}
+
+func (s *stage) testWorkers(t *testing.T) {
 	t.Run("Node.js worker", func(t *testing.T) { s.testWorker(t, "NODE", s.nodes.SpareAddr(0), "node", "out/worker.js") })
 	t.Run("Python worker", func(t *testing.T) { s.testWorker(t, "PYTHON", s.nodes.SpareAddr(1), python, "worker.py") })
 }
@@ -140,17 +152,19 @@ func (s *stage) controls() http.Handler {
 	return mux
 }
 
-// install builds the archives of both packages, and installs them beside the scripts, without a registry.
-func (s *stage) install(t *testing.T) {
+// install builds the archives of both packages in a folder, and installs them beside the scripts, without a registry.
+func (s *stage) install(t *testing.T, source string) {
 	here, err := os.Getwd()
 	check(t, err)
-	check(t, os.CopyFS(s.dir, os.DirFS("testdata")))
-	archive := s.run(t, "npm", "pack", "--silent", filepath.Join(here, "typescript"))
+	source, err = filepath.Abs(source)
+	check(t, err)
+	check(t, os.CopyFS(s.dir, os.DirFS(filepath.Join(source, "testdata"))))
+	archive := s.run(t, "npm", "pack", "--silent", filepath.Join(source, "typescript"))
 	s.run(t, "npm", "install", "--offline", "--no-audit", "--no-fund", "./"+strings.TrimSpace(archive))
 	for _, name := range []string{"@types", "playwright-core", "react", "react-dom", "react-18", "react-dom-18", "ws"} {
 		check(t, os.Symlink(filepath.Join(here, "node_modules", name), filepath.Join(s.dir, "node_modules", name)))
 	}
-	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(here, "python"))
+	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(source, "python"))
 	s.run(t, python, "-m", "pip", "--quiet", "install", "--no-index", "--find-links", "wheels", "--target", ".",
 		"--root-user-action", "ignore", "ringmaster-client")
 }

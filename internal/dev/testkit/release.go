@@ -78,6 +78,9 @@ func OpenRelease(t testing.TB, commit string) Release {
 	return r
 }
 
+// Dir returns the directory of the source, which other tests share.
+func (r Release) Dir() string { return r.dir }
+
 // Build returns the program of a main package. The current folders replace those of the release. All
 // paths are relative to the project's directory.
 //
