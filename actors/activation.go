@@ -65,6 +65,8 @@ type Activation struct {
 	canceled []CanceledTask
 	// erased is set if a turn since then has erased the actor, which cancels all its tasks.
 	erased bool
+	// startedTasks is set if a turn since then has started a task.
+	startedTasks bool
 	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
 	// caller and claims identify the running request's client. callerRead is set once the handler has

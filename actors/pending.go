@@ -150,6 +150,7 @@ func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works, e.Canceled, e.Stopped = p.sends, p.events, p.tasks, p.canceled, p.stopped
 	e.Spans, e.Broadcasts = p.spans, p.broadcasts
 	a.canceled = append(a.canceled, p.canceled...)
+	a.startedTasks = a.startedTasks || len(p.tasks) > 0
 	if p.deleted {
 		e.Erased, a.erased = p.erased, a.erased || p.erased
 		return
@@ -273,6 +274,7 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 func (a *Activation) Taken() {
 	a.dropRecent()
 	a.cleared, a.canceled, a.erased = false, nil, false
+	a.startedTasks = false
 }
 
 // emptyWrites returns a map for the writes of a turn. Most turns find no recent writes, and borrow their map.

@@ -47,7 +47,8 @@ type presence struct {
 // That period is between a second and a day, and outages of the cluster don't count toward it. After the death of a node,
 // it is at least five seconds. Ten seconds give clients the time to notice a node that has gone silent.
 //
-// An actor with members does not expire. Its deletion ends all memberships, without departures. Presence needs feature level 5.
+// An actor with members does not expire. Its deletion ends all memberships, without departures. If it has nothing else
+// when its last member leaves, it is deleted. Presence needs feature level 5.
 func Presence[Req proto.Message](join Command[Req, *Rights], leave Taker[*Departure], grace time.Duration) Option {
 	return option(func(b *Behavior) {
 		kind, name := leave.takes(nil)
@@ -78,6 +79,7 @@ func (b *Behavior) bindPresence() {
 		m.Internal = true
 	}
 	b.JoinMethod().joins = true
+	b.hints.Departure = b.presence.leave
 }
 
 // JoinMethod is for the engine: it returns the first command of [Presence], or nil.

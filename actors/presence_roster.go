@@ -15,7 +15,7 @@ import (
 const (
 	// departuresMax limits the departures that one turn sends.
 	departuresMax = 200
-	// leaseCheck is how often an actor registers at its leases again. That finds an expiry whose notice a recovery has lost.
+	// leaseCheck is how often an actor registers at its leases again. Disks that go back without a recovery can lose an expiry.
 	leaseCheck = time.Hour
 	// checkPauseMin lets the members with nearly equal deadlines share a turn.
 	checkPauseMin = 200 * time.Millisecond
@@ -254,4 +254,30 @@ func indexEntry(m *messages.PresenceMember) entry {
 func (r *roster) sendToSelf(method string, request proto.Message, correlation string) {
 	id := r.t.actor
 	r.t.addSend(&messages.Send{Kind: id.Kind, Key: id.Key, Method: method, Payload: r.t.encodeOwn(request), CorrelationId: correlation})
+}
+
+// deleteIfEmpty deletes an actor that was stored only for its members, once all have left.
+func (t *turn) deleteIfEmpty() {
+	a := t.activation
+	if !a.exists || a.withheld || a.dirty || len(a.last) > 0 {
+		return
+	}
+	for name := range a.timers {
+		if name != protocol.ExpiryTimer && name != protocol.PresenceTimer {
+			return
+		}
+	}
+	if summaries.Has(t, protocol.SummaryKey) || relationCounts.Has(t, protocol.CountsKey) {
+		return
+	}
+	read := t.bucketReader()
+	names, err := read.names()
+	empty := err == nil
+	for _, name := range names {
+		read.scan(name, "", "", false, func(string, []byte) bool {
+			empty = false
+			return false
+		})
+	}
+	t.pending().deleted = empty
 }

@@ -142,6 +142,7 @@ func (t *turn) afterDepartures(sent *messages.PresenceDepartures) {
 			r.sendOverdue()
 		}
 	})
+	t.deleteIfEmpty()
 }
 
 // endMemberships tells the nodes of all members that the actor is gone.

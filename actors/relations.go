@@ -2,8 +2,10 @@ package actors
 
 import (
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -39,6 +41,10 @@ func (b *Behavior) defineRelationMethods() {
 	defineOwn(b, protocol.WatchEndedMethod, func(t *turn, r *messages.Relation) { t.removeFromSender(watched, r) })
 	defineOwn(b, protocol.FailingMethod, (*turn).takeVerdict)
 	defineOwn(b, protocol.ProbeMethod, (*turn).answerProbe)
+	defineOwn(b, protocol.ReconcileMethod, func(t *turn, _ *emptypb.Empty) { t.reconcile() })
+	defineOwn(b, protocol.RewatchMethod, (*turn).confirmWatcher)
+	defineOwn(b, protocol.ProbeWatchMethod, (*turn).answerWatchProbe)
+	defineOwn(b, protocol.DroppedMethod, (*turn).dropSend)
 }
 
 func defineOwn[Req proto.Message](b *Behavior, name string, handle func(*turn, Req)) {
@@ -73,6 +79,9 @@ func (t *turn) finishWithoutHandler() (e Effects) {
 	t.advanceFiredTimer()
 	t.pending().moveTo(t.activation, &e)
 	e.Reply = t.effects.reply
+	if t.effects.deleted {
+		t.activation.reset(&e, nil)
+	}
 	return e
 }
 
@@ -84,11 +93,19 @@ func (t *turn) acceptSend(req proto.Message) bool {
 	if strings.HasPrefix(t.correlation, protocol.DeparturePrefix) {
 		return t.acceptDeparture()
 	}
-	if id, isNotice := strings.CutPrefix(t.correlation, protocol.NoticePrefix); isNotice {
+	if h, isNotice := protocol.ParseNoticeHeader(t.correlation); isNotice {
 		notice, _ := req.(*Notice)
-		return t.acceptNotice(id, notice)
+		return t.acceptNotice(h, notice)
 	}
 	return true
+}
+
+// dropSend ends a send whose relation has ended; see library.CurrentCommand. That function can't see an undecided transaction.
+func (t *turn) dropSend(*emptypb.Empty) {
+	h := protocol.ParseTopicHeader(t.correlation)
+	if t.from.Kind == protocol.TopicKind && t.subscriptionOf(&h) != nil {
+		t.refuse(&Error{Code: CodeOverloaded, RetryAfter: 50 * time.Millisecond, Message: "the subscription has just begun; retry"})
+	}
 }
 
 // finishRelations adds the sends that follow a handler's own.
@@ -121,6 +138,9 @@ func (t *turn) relate(bucket relations, key string, to method) (r *messages.Rela
 		}
 		r = &messages.Relation{Id: uint32(t.seed) + uint32(p.bytes)} // Rand would change the handler's numbers
 	}
+	if found && bucket == watched {
+		t.renewWatch(r)
+	}
 	r.Method = to.name
 	t.putOwn(bucket.name, key, r)
 	return r, !found
@@ -136,9 +156,15 @@ func (t *turn) unrelate(bucket relations, key string) *messages.Relation {
 	return r
 }
 
-// removeFromSender removes the relation with the turn's sender, unless a newer one has replaced it.
+// hasRelation reports whether the actor has a relation with the turn's sender.
+func (t *turn) hasRelation(bucket relations, r *messages.Relation) bool {
+	own, found := bucket.Get(t, t.from.String())
+	return found && own.GetId() == r.GetId()
+}
+
+// removeFromSender removes the relation with the turn's sender, unless it was replaced or renewed.
 func (t *turn) removeFromSender(bucket relations, ended *messages.Relation) {
-	if r, found := bucket.Get(t, t.from.String()); found && r.GetId() == ended.GetId() {
+	if r, found := bucket.Get(t, t.from.String()); found && r.GetId() == ended.GetId() && r.GetRenewals() <= ended.GetRenewals() {
 		t.unrelate(bucket, t.from.String())
 	}
 }
@@ -181,7 +207,7 @@ func (t *turn) encodeOwn(m proto.Message) []byte {
 
 // sendAbout returns the send that begins or ends a relation at its other actor.
 func (t *turn) sendAbout(r *messages.Relation, to ActorID, name string) *messages.Send {
-	payload := t.encodeOwn(&messages.Relation{Id: r.GetId(), Method: r.GetMethod()})
+	payload := t.encodeOwn(&messages.Relation{Id: r.GetId(), Method: r.GetMethod(), Renewals: r.GetRenewals(), Failing: r.GetFailing()})
 	return &messages.Send{Kind: to.Kind, Key: to.Key, Method: name, Payload: payload}
 }
 

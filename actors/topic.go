@@ -3,7 +3,6 @@ package actors
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -49,8 +48,10 @@ func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 	t := c.inTurn(tx, "Subscribe")
 	var none M
 	kind, name := command.takes(none)
-	r, _ := t.relate(topics, c.name, method{kind, name, false})
-	t.activation.subscription = knownSubscription{c.name, uint64(r.GetId())}
+	t.activation.subscription = knownSubscription{}
+	if r, isNew := t.relate(topics, c.name, method{kind, name, false}); isNew {
+		t.activation.subscription = knownSubscription{c.name, r}
+	}
 	if p := t.effects; !slices.Contains(p.subscribed, c.name) {
 		p.subscribed = append(p.subscribed, c.name)
 	}
@@ -81,7 +82,7 @@ func (c Topic[M]) Publish(tx Turn, msg M) {
 			c, len(payload), TopicMessageBytesMax)
 	}
 	t.addMessage(len(payload) + len(c.name)).published = true
-	payload = t.encodeOwn(&messages.TopicMessage{Payload: payload})
+	payload = t.encodeOwn(&messages.TopicMessage{Payload: payload, Published: t.publicationTime()})
 	t.addSend(&messages.Send{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicPublish, Payload: payload})
 	if h := t.activation.host; t.from.Kind == "" && h != nil && !h.Repeats {
 		t.ask(&protocol.Ask{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicRoom})
@@ -134,53 +135,5 @@ func (t *turn) sendSubscriptions() {
 		default:
 			t.addAtomic(method{s.GetKind(), s.GetMethod(), false}, s)
 		}
-	}
-}
-
-// knownSubscription is the one that an activation has used last, which spares its next message a read from disk. It needs no
-// rollback: if the subscribing turn does not commit, no message has its ID.
-type knownSubscription struct {
-	topic string
-	id    uint64
-}
-
-// acceptMessage reports whether the actor still subscribes, and has handled the previous message of the batch.
-func (t *turn) acceptMessage() bool {
-	h := protocol.ParseTopicHeader(t.correlation)
-	if h.Alone() && t.activation.subscription == (knownSubscription{t.from.Key, h.Relation}) {
-		t.correlation = ""
-		return true
-	}
-	r, found := topics.Get(t, t.from.Key)
-	if !found || uint64(r.GetId()) != h.Relation {
-		return false
-	}
-	t.activation.subscription = knownSubscription{strings.Clone(t.from.Key), h.Relation}
-	inOrder := h.Previous == 0 || h.Previous == r.GetHandled() || (libraryTurn{t}).Planted("topic-order-unchecked")
-	switch {
-	case h.Alone():
-	case h.Left == 0 && inOrder:
-		t.pending().acknowledgment = t.acknowledgment()
-	case h.Left == 0:
-		t.addSend(t.acknowledgment())
-	case inOrder:
-		r.Handled = h.Number
-		t.putOwn(topics.name, t.from.Key, r)
-	}
-	t.correlation = ""
-	return inOrder
-}
-
-func (t *turn) acknowledgment() *messages.Send {
-	return &messages.Send{Kind: t.from.Kind, Key: t.from.Key, Method: protocol.TopicAcknowledge, CorrelationId: t.correlation}
-}
-
-// answerProbe tells a topic what a loss of data may have hidden: that a batch or the subscription has ended.
-func (t *turn) answerProbe(*messages.Relation) {
-	probed := &messages.Relation{Id: uint32(protocol.ParseTopicHeader(t.correlation).Relation)}
-	if r, found := topics.Get(t, t.from.Key); found && r.GetId() == probed.GetId() {
-		t.addSend(t.acknowledgment())
-	} else {
-		t.addSend(t.sendAbout(probed, t.from, protocol.TopicUnsubscribe))
 	}
 }

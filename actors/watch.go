@@ -1,8 +1,8 @@
 package actors
 
 import (
+	"cmp"
 	"fmt"
-	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -34,7 +34,10 @@ const (
 //	tx.Watch(actors.ActorID{Kind: "player", Key: m.Player}, MemberChanged)
 //
 // The watch travels like a send, behind the earlier sends to that actor. It lasts until [Tx.Unwatch], or until either actor
-// is deleted. Watching an actor again only replaces the command. Watches need feature level 5.
+// is deleted. Watches need feature level 5.
+//
+// Watching an actor again replaces the command. From level 6 on, it also drops a [Gone] that is on its way, because the turn may
+// have restarted the actor. If the actor is still gone, a new notice says so.
 //
 // A watcher can supervise: its sends reach an actor that backs off after panics.
 func (t *turn) Watch(actor ActorID, command Taker[*Notice]) {
@@ -44,12 +47,16 @@ func (t *turn) Watch(actor ActorID, command Taker[*Notice]) {
 		t.fail("watch of %.100q: %s", actor.String(), textOf(err))
 	}
 	kind, name := command.takes(nil)
-	r, isNew := t.relate(watched, actor.String(), method{kind, name, false})
-	if !isNew {
-		r.Repeated = true
-		t.putOwn(watched.name, actor.String(), r)
-	}
+	r, _ := t.relate(watched, actor.String(), method{kind, name, false})
 	t.addSend(t.sendAbout(r, actor, protocol.WatchMethod))
+}
+
+// renewWatch notes a further call of Watch. A new ID would also outdate Failing and Recovered, or repeat them.
+func (t *turn) renewWatch(r *messages.Relation) {
+	r.Repeated, r.ByNotice = true, false
+	if t.activation.allows(feature.WatchRenewals) {
+		r.Renewals++
+	}
 }
 
 // Unwatch ends a watch, if there is one. No further notice of it runs, even one that is on its way.
@@ -93,42 +100,86 @@ func causeOfRemoval(erased bool) string {
 
 func endsWatch(n *Notice) bool { return n.GetChange() == Gone || n.GetChange() == Refused }
 
-func watchID(r *messages.Relation) string { return strconv.FormatUint(uint64(r.GetId()), 10) }
-
-// acceptNotice reports whether the actor still has the watch of a notice.
-func (t *turn) acceptNotice(id string, n *Notice) bool {
+// acceptNotice reports whether the actor still has the watch of a notice, and the notice is neither outdated nor known.
+func (t *turn) acceptNotice(h protocol.NoticeHeader, n *Notice) bool {
 	t.correlation = ""
 	r, found := watched.Get(t, t.from.String())
-	if !found || watchID(r) != id {
+	failing := n.GetChange() == Failing
+	switch {
+	case !found || uint64(r.GetId()) != h.Watch:
 		return false
-	}
-	if endsWatch(n) {
-		t.unrelate(watched, t.from.String())
-		if r.GetRepeated() && n.GetCause() != causeErased { // a send would log the erased key again
-			t.addSend(t.sendAbout(r, t.from, protocol.UnwatchMethod))
+	case endsWatch(n) && h.Renewals < r.GetRenewals(): // the renewal gets its own answer
+		if n.GetChange() == Gone && n.GetCause() != causeNotFound {
+			r.OutdatedCause = n.GetCause()
 		}
+		t.noteNotice(r, false)
+		return false
+	case endsWatch(n):
+		t.endWatch(r, n)
+	case h.Restated && failing == r.GetFailing():
+		return false
+	case t.activation.allows(feature.Reconciliation):
+		t.noteNotice(r, failing)
 	}
 	return true
 }
 
+func (t *turn) noteNotice(r *messages.Relation, failing bool) {
+	r.Failing, r.ByNotice = failing, true
+	t.putOwn(watched.name, t.from.String(), r)
+}
+
+// endWatch takes the last notice of a watch.
+func (t *turn) endWatch(r *messages.Relation, n *Notice) {
+	if n.GetCause() == causeNotFound {
+		n.Cause = cmp.Or(r.GetOutdatedCause(), causeNotFound)
+	}
+	t.unrelate(watched, t.from.String())
+	if r.GetRepeated() && n.GetCause() != causeErased { // a send would log the erased key again
+		t.addSend(t.sendAbout(r, t.from, protocol.UnwatchMethod))
+	}
+}
+
 // addWatcher takes a watch at the watched actor.
 func (t *turn) addWatcher(r *messages.Relation) {
-	old, found := watchers.Get(t, t.from.String())
-	switch {
-	case !t.activation.exists:
-		t.notify(t.from, r, &Notice{Change: Gone, Cause: causeNotFound})
+	known := t.hasRelation(watchers, r)
+	if !t.storeWatcher(r) || known {
 		return
+	}
+	if n := t.failingNotice(); n != nil {
+		t.notify(t.from, r, n)
+	}
+}
+
+// storeWatcher stores the watch of the turn's sender. It returns false if it has ended the watch instead.
+func (t *turn) storeWatcher(r *messages.Relation) bool {
+	switch found := watchers.Has(t, t.from.String()); {
+	case !t.activation.exists && !t.activation.hasTasks():
+		t.notify(t.from, r, &Notice{Change: Gone, Cause: causeNotFound})
+		return false
 	case !found && t.counts().GetWatchers() >= WatchersMax:
 		t.notify(t.from, r, &Notice{Change: Refused, Cause: fmt.Sprintf("it already has %d watchers", WatchersMax)})
-		return
+		return false
 	case !found:
 		t.count(watchers, 1)
 	}
 	t.putOwn(watchers.name, t.from.String(), r)
+	t.activation.exists = true
+	return true
+}
+
+// hasTasks reports whether the actor has open tasks. Only the turn of a watch can tell.
+func (a *Activation) hasTasks() bool {
+	return a.startedTasks || (a.host != nil && a.host.Request.HasTasks)
+}
+
+// failingNotice returns what the watchers know of the actor's failures, or nil if it is not failing.
+func (t *turn) failingNotice() *Notice {
 	timer, failing := t.activation.timers[protocol.FailingTimer]
-	if n := (&Notice{}); failing && (!found || old.GetId() != r.GetId()) && proto.Unmarshal(timer.GetPayload(), n) == nil {
-		t.notify(t.from, r, n)
+	if n := (&Notice{}); failing && proto.Unmarshal(timer.GetPayload(), n) == nil {
+		return n
 	}
+	return nil
 }
 
 // takeVerdict tells the watchers that the actor has started or stopped failing. The timer asks for the next verdict.
@@ -151,11 +202,15 @@ func (t *turn) notifyAll(n *Notice) {
 }
 
 func (t *turn) notify(watcher ActorID, r *messages.Relation, n *Notice) {
-	t.addSend(&messages.Send{
-		Kind: watcher.Kind, Key: watcher.Key, Method: r.GetMethod(), Payload: t.encodeOwn(n),
-		CorrelationId: protocol.NoticePrefix + watchID(r),
-	})
+	t.sendNotice(watcher, r, n, false)
 	if endsWatch(n) { // a rejected or discarded notice has no effects, so it can't end the watch
 		t.addSend(t.sendAbout(r, watcher, protocol.WatchEndedMethod))
 	}
+}
+
+func (t *turn) sendNotice(watcher ActorID, r *messages.Relation, n *Notice, restated bool) {
+	h := protocol.NoticeHeader{Watch: uint64(r.GetId()), Renewals: r.GetRenewals(), Restated: restated}
+	t.addSend(&messages.Send{
+		Kind: watcher.Kind, Key: watcher.Key, Method: r.GetMethod(), Payload: t.encodeOwn(n), CorrelationId: h.Encode(),
+	})
 }

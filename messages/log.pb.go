@@ -386,7 +386,10 @@ type Entry struct {
 	// term, the first after a backup, and then one for every few dozen turns. Written from level 5 on.
 	Release string `protobuf:"bytes,8,opt,name=release,proto3" json:"release,omitempty"`
 	// The answers to the turns are stored with Answer.actor. Set from level 3 on.
-	TagsAnswers   bool `protobuf:"varint,130,opt,name=tags_answers,json=tagsAnswers,proto3" json:"tags_answers,omitempty"`
+	TagsAnswers bool `protobuf:"varint,130,opt,name=tags_answers,json=tagsAnswers,proto3" json:"tags_answers,omitempty"`
+	// The group's actors have restated their relations, after the recovery or restore at this epoch of the table. Written from
+	// level 6 on.
+	Reconciled    uint64 `protobuf:"varint,200,opt,name=reconciled,proto3" json:"reconciled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -489,6 +492,13 @@ func (x *Entry) GetTagsAnswers() bool {
 		return x.TagsAnswers
 	}
 	return false
+}
+
+func (x *Entry) GetReconciled() uint64 {
+	if x != nil {
+		return x.Reconciled
+	}
+	return 0
 }
 
 // RestoreStep adds the next rows of a backup to a partition. The first step closes the
@@ -3752,7 +3762,9 @@ type AppliedRow struct {
 	// The highest number that a transaction has reserved in this group; see PreparedTurn.request. Written from level 4 on.
 	LastAtomic uint64 `protobuf:"varint,160,opt,name=last_atomic,json=lastAtomic,proto3" json:"last_atomic,omitempty"`
 	// The first entries of the newest masterships, oldest first. Replicas may know different ones. Written from level 5 on.
-	Eras          []*LogMark `protobuf:"bytes,190,rep,name=eras,proto3" json:"eras,omitempty"`
+	Eras []*LogMark `protobuf:"bytes,190,rep,name=eras,proto3" json:"eras,omitempty"`
+	// The highest Entry.reconciled. A restore does not copy it.
+	Reconciled    uint64 `protobuf:"varint,200,opt,name=reconciled,proto3" json:"reconciled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3981,6 +3993,13 @@ func (x *AppliedRow) GetEras() []*LogMark {
 		return x.Eras
 	}
 	return nil
+}
+
+func (x *AppliedRow) GetReconciled() uint64 {
+	if x != nil {
+		return x.Reconciled
+	}
+	return 0
 }
 
 // LogMark is a place in one history of a log. Another history can have the same index, but not at the same time.
@@ -5783,7 +5802,7 @@ const file_log_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12(\n" +
 	"\x05abort\x18\xa0\x01 \x01(\x0e2\x11.ringmaster.AbortR\x05abort\x12\x17\n" +
-	"\x06origin\x18\xaa\x01 \x01(\aR\x06origin\"\xda\x02\n" +
+	"\x06origin\x18\xaa\x01 \x01(\aR\x06origin\"\xfb\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
@@ -5794,7 +5813,10 @@ const file_log_proto_rawDesc = "" +
 	"\x04leap\x18\x06 \x01(\x03R\x04leap\x12\x14\n" +
 	"\x05split\x18\a \x03(\x04R\x05split\x12\x18\n" +
 	"\arelease\x18\b \x01(\tR\arelease\x12\"\n" +
-	"\ftags_answers\x18\x82\x01 \x01(\bR\vtagsAnswers\"\xcb\x01\n" +
+	"\ftags_answers\x18\x82\x01 \x01(\bR\vtagsAnswers\x12\x1f\n" +
+	"\n" +
+	"reconciled\x18\xc8\x01 \x01(\x04R\n" +
+	"reconciled\"\xcb\x01\n" +
 	"\vRestoreStep\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -6067,7 +6089,7 @@ const file_log_proto_rawDesc = "" +
 	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
-	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xec\a\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\x8d\b\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -6104,7 +6126,10 @@ const file_log_proto_rawDesc = "" +
 	"\x0frecovered_index\x18\x97\x01 \x01(\x04R\x0erecoveredIndex\x12 \n" +
 	"\vlast_atomic\x18\xa0\x01 \x01(\x04R\n" +
 	"lastAtomic\x12(\n" +
-	"\x04eras\x18\xbe\x01 \x03(\v2\x13.ringmaster.LogMarkR\x04eras\"G\n" +
+	"\x04eras\x18\xbe\x01 \x03(\v2\x13.ringmaster.LogMarkR\x04eras\x12\x1f\n" +
+	"\n" +
+	"reconciled\x18\xc8\x01 \x01(\x04R\n" +
+	"reconciled\"G\n" +
 	"\aLogMark\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +

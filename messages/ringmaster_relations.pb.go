@@ -31,10 +31,24 @@ type Relation struct {
 	Id uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The command that gets the messages or notices.
 	Method string `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
-	// At a subscriber: the newest handled message that another one follows in its batch.
+	// At a subscriber: the newest handled message. Below level 6, only one that another message follows in its batch.
 	Handled uint64 `protobuf:"varint,3,opt,name=handled,proto3" json:"handled,omitempty"`
 	// At a watcher: it was requested more than once, so a new actor with the watched key may have it too.
-	Repeated      bool `protobuf:"varint,4,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	Repeated bool `protobuf:"varint,4,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	// At a subscriber: TopicMessage.time of the message handled.
+	HandledTime int64 `protobuf:"fixed64,5,opt,name=handled_time,json=handledTime,proto3" json:"handled_time,omitempty"`
+	// At a subscriber whose topic went back: it may have handled the messages that were published up to this time.
+	DoubtfulUntil int64 `protobuf:"fixed64,6,opt,name=doubtful_until,json=doubtfulUntil,proto3" json:"doubtful_until,omitempty"`
+	// How often the watcher has repeated its call of Watch.
+	Renewals uint64 `protobuf:"varint,7,opt,name=renewals,proto3" json:"renewals,omitempty"`
+	// At a watcher: its last notice was Failing.
+	Failing bool `protobuf:"varint,8,opt,name=failing,proto3" json:"failing,omitempty"`
+	// At a watcher: the cause of a Gone that a renewal has outdated.
+	OutdatedCause string `protobuf:"bytes,9,opt,name=outdated_cause,json=outdatedCause,proto3" json:"outdated_cause,omitempty"`
+	// At a watcher: a notice wrote this entry, and not a call of Watch.
+	ByNotice bool `protobuf:"varint,10,opt,name=by_notice,json=byNotice,proto3" json:"by_notice,omitempty"`
+	// At a subscriber: the message that it has just handled or skipped, unless that has ended its batch.
+	WithinBatch   uint64 `protobuf:"varint,11,opt,name=within_batch,json=withinBatch,proto3" json:"within_batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,6 +109,55 @@ func (x *Relation) GetRepeated() bool {
 		return x.Repeated
 	}
 	return false
+}
+
+func (x *Relation) GetHandledTime() int64 {
+	if x != nil {
+		return x.HandledTime
+	}
+	return 0
+}
+
+func (x *Relation) GetDoubtfulUntil() int64 {
+	if x != nil {
+		return x.DoubtfulUntil
+	}
+	return 0
+}
+
+func (x *Relation) GetRenewals() uint64 {
+	if x != nil {
+		return x.Renewals
+	}
+	return 0
+}
+
+func (x *Relation) GetFailing() bool {
+	if x != nil {
+		return x.Failing
+	}
+	return false
+}
+
+func (x *Relation) GetOutdatedCause() string {
+	if x != nil {
+		return x.OutdatedCause
+	}
+	return ""
+}
+
+func (x *Relation) GetByNotice() bool {
+	if x != nil {
+		return x.ByNotice
+	}
+	return false
+}
+
+func (x *Relation) GetWithinBatch() uint64 {
+	if x != nil {
+		return x.WithinBatch
+	}
+	return 0
 }
 
 // RelationCounts counts the relations of an actor. Only an actor with relations has this entry.
@@ -514,8 +577,10 @@ type TopicMessage struct {
 	Publisher uint64 `protobuf:"fixed64,2,opt,name=publisher,proto3" json:"publisher,omitempty"`
 	Send      uint64 `protobuf:"varint,3,opt,name=send,proto3" json:"send,omitempty"`
 	// When the topic took it, nanoseconds since 1970.
-	Time          int64         `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"`
-	Trace         *TraceContext `protobuf:"bytes,5,opt,name=trace,proto3" json:"trace,omitempty"`
+	Time  int64         `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"`
+	Trace *TraceContext `protobuf:"bytes,5,opt,name=trace,proto3" json:"trace,omitempty"`
+	// The time of the publisher's turn. Written from level 6 on.
+	Published     int64 `protobuf:"fixed64,6,opt,name=published,proto3" json:"published,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,6 +648,13 @@ func (x *TopicMessage) GetTrace() *TraceContext {
 		return x.Trace
 	}
 	return nil
+}
+
+func (x *TopicMessage) GetPublished() int64 {
+	if x != nil {
+		return x.Published
+	}
+	return 0
 }
 
 // TopicReceipts has sends of a topic that have succeeded.
@@ -972,12 +1044,20 @@ var File_ringmaster_relations_proto protoreflect.FileDescriptor
 const file_ringmaster_relations_proto_rawDesc = "" +
 	"\n" +
 	"\x1aringmaster_relations.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"h\n" +
+	"ringmaster\x1a\tlog.proto\"\xcf\x02\n" +
 	"\bRelation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x18\n" +
 	"\ahandled\x18\x03 \x01(\x04R\ahandled\x12\x1a\n" +
-	"\brepeated\x18\x04 \x01(\bR\brepeated\">\n" +
+	"\brepeated\x18\x04 \x01(\bR\brepeated\x12!\n" +
+	"\fhandled_time\x18\x05 \x01(\x10R\vhandledTime\x12%\n" +
+	"\x0edoubtful_until\x18\x06 \x01(\x10R\rdoubtfulUntil\x12\x1a\n" +
+	"\brenewals\x18\a \x01(\x04R\brenewals\x12\x18\n" +
+	"\afailing\x18\b \x01(\bR\afailing\x12%\n" +
+	"\x0eoutdated_cause\x18\t \x01(\tR\routdatedCause\x12\x1b\n" +
+	"\tby_notice\x18\n" +
+	" \x01(\bR\bbyNotice\x12!\n" +
+	"\fwithin_batch\x18\v \x01(\x04R\vwithinBatch\">\n" +
 	"\x0eRelationCounts\x12\x10\n" +
 	"\x03own\x18\x01 \x01(\x05R\x03own\x12\x1a\n" +
 	"\bwatchers\x18\x02 \x01(\x05R\bwatchers\"\xca\x02\n" +
@@ -1021,13 +1101,14 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"batchLimit\x12\x1b\n" +
 	"\tbacks_off\x18\x14 \x01(\bR\bbacksOffB\f\n" +
 	"\n" +
-	"_batch_end\"\x9e\x01\n" +
+	"_batch_end\"\xbc\x01\n" +
 	"\fTopicMessage\x12\x18\n" +
 	"\apayload\x18\x01 \x01(\fR\apayload\x12\x1c\n" +
 	"\tpublisher\x18\x02 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x03 \x01(\x04R\x04send\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12.\n" +
-	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\x80\x02\n" +
+	"\x05trace\x18\x05 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
+	"\tpublished\x18\x06 \x01(\x10R\tpublished\"\x80\x02\n" +
 	"\rTopicReceipts\x12=\n" +
 	"\breceipts\x18\x01 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\breceipts\x12;\n" +
 	"\aretries\x18\x14 \x03(\v2!.ringmaster.TopicReceipts.ReceiptR\aretries\x12\x1b\n" +

@@ -1,6 +1,7 @@
 package actorstest
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -20,4 +21,19 @@ func (w *World) Load(entry *messages.Entry, level func() uint32) {
 		})
 	}
 	w.Restart()
+}
+
+// Snapshot returns a function that sets one actor back to its present data, as a recovery can.
+func (w *World) Snapshot(id actors.ActorID) (goBack func()) {
+	s := w.record(id)
+	stored, version := s.stored, s.version
+	stored.Timers = slices.Clone(stored.Timers)
+	shelf := s.shelf.clone()
+	return func() { s.stored, s.version, s.shelf, s.live = stored, version, shelf, nil }
+}
+
+// Inject queues a copy of a send.
+func (w *World) Inject(s Send) {
+	s.world = w
+	w.sends = append(w.sends, &s)
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -38,6 +39,20 @@ func (w *World) turnFailed(s *actorRecord, in actors.Input, reply *messages.Repl
 	if effects, err := w.handle(s, actors.Input{Method: m, Payload: notice, Now: w.now}); err == nil {
 		w.apply(s, effects)
 	}
+}
+
+// commandFor returns the command that takes a send. As on a node, a relation's current command replaces a missing or failing one.
+func (w *World) commandFor(s *Send) string {
+	b := w.behaviors[s.To.Kind]
+	if _, known := b.Method(s.Method); known && s.Failures == 0 {
+		return s.Method
+	}
+	d := &messages.Delivery{FromKind: s.From.Kind, FromKey: s.From.Key, CorrelationId: s.CorrelationID}
+	return library.CurrentCommand(s.Method, d, &w.record(s.To).shelf, b.Hints())
+}
+
+func (w *World) hasTasks(id actors.ActorID) bool {
+	return slices.ContainsFunc(w.tasks, func(t *Task) bool { return t.Actor == id })
 }
 
 // payloadOf returns the request of a timer that is due. That of a failing actor is the verdict on it.

@@ -117,8 +117,9 @@ func (w *World) nextSend() *Send {
 }
 
 func (w *World) deliver(s *Send) error {
-	to, m, reply := w.method(s.To, s.Method)
+	to, m, reply := w.method(s.To, w.commandFor(s))
 	if reply == nil {
+		to.host.Request.HasTasks = protocol.BeginsWatch(s.Method) && w.hasTasks(s.To)
 		to.host.Request.SenderHandlesRejection = s.compensation != nil
 		reply = w.run(to, actors.Input{Method: m, Payload: s.Payload, From: s.From, CorrelationID: s.CorrelationID, Failure: s.rejection})
 	}

@@ -36,6 +36,9 @@ func (b *memoryBuckets) Scan(bucket string, from, to []byte, reverse bool, visit
 	return nil
 }
 
+// Names returns the buckets that may have entries, in order.
+func (b *memoryBuckets) Names(int) ([]string, error) { return slices.Sorted(maps.Keys(b.buckets)), nil }
+
 func (b *memoryBuckets) write(writes []*messages.BucketWrite) {
 	for _, w := range writes {
 		if w.GetDeleted() {

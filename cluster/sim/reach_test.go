@@ -12,7 +12,7 @@ import (
 // backupPoints are passed by backups, restores and recoveries, which are tested in
 // actors/node and cluster/backup.
 var backupPoints = []string{
-	"replica.afterRecover", "replica.beforeRecover", "replica.hold", "replica.holdView", "replica.restoreStep",
+	"replica.afterRecover", "replica.beforeRecover", "replica.hold", "replica.holdView", "replica.reconcile", "replica.restoreStep",
 }
 
 // The lists match the code.

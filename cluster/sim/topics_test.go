@@ -171,3 +171,24 @@ func TestFailingMessageStaysListedUntilItsLagIsDiscarded(t *testing.T) {
 		})
 	}
 }
+
+func TestFailingMessageGoesToTheCurrentCommand(t *testing.T) {
+	Test(t, Config{Seed: 1, Nodes: 1, Partitions: 1, Behaviors: []*actors.Behavior{peerBehavior()}, brief: true}, func(w *World) {
+		w.Sleep(3 * time.Second)
+		d := &relationDisaster{disaster: &disaster{w: w, client: w.Client()}}
+		d.client.Typical()
+		for _, key := range []string{"stays", "leaves"} {
+			d.tellOne(key, "fail")
+			d.tellOne(key, "subscribe", "t")
+		}
+		d.tellOne("publisher", "old1", "t")
+		d.tellOne("publisher", "old2", "t")
+		w.Sleep(time.Second)
+		d.tellOne("stays", "listen", "t")
+		d.tellOne("leaves", "unsubscribe", "t")
+		w.Sleep(10 * time.Second)
+		if counts := d.tellOne("stays", "read"); counts["heard old1 t"] != 1 || counts["heard old2 t"] != 1 {
+			w.Fail("the new command did not get each message once: %v", counts)
+		}
+	})
+}

@@ -72,6 +72,8 @@ var (
 	Releases           = add(5, "releases and kept inputs in the log")
 	ErasedSenders      = add(6, "erasures that don't wait for the sends of other actors")
 	SubscriberBackoff  = add(6, "failing subscribers that back off in their topic")
+	Reconciliation     = add(6, "topics, watches and members that survive a recovery")
+	WatchRenewals      = add(6, "watches that ignore an outdated `Gone`")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -46,18 +47,63 @@ const (
 	FailingMethod = "(failing)"
 	// ProbeMethod makes a subscriber acknowledge a batch again.
 	ProbeMethod = "(probe)"
+	// ReconcileMethod makes an actor restate its relations; see actors/reconcile.go. It sends RewatchMethod to the actors that
+	// it watches, and ProbeWatchMethod to its watchers.
+	ReconcileMethod  = "(reconcile)"
+	RewatchMethod    = "(rewatch)"
+	ProbeWatchMethod = "(probe watch)"
+	// DroppedMethod replaces the command of a message, notice or departure whose relation has ended.
+	DroppedMethod = "(dropped)"
 )
 
 // IsRelationMethod reports whether a method is one of those, or maintains the members of an actor.
 func IsRelationMethod(name string) bool {
 	return strings.HasPrefix(name, "(") && slices.Contains([]string{
 		WatchMethod, UnwatchMethod, WatchEndedMethod, FailingMethod, ProbeMethod,
+		ReconcileMethod, RewatchMethod, ProbeWatchMethod, DroppedMethod,
 		ResumeMethod, RightsMethod, DetachMethod, LeaseExpiredMethod, CheckMembersMethod, AfterDeparturesMethod,
 	}, name)
 }
 
-// NoticePrefix starts the correlation ID of a notice. The ID of its watch follows.
+// BeginsWatch reports whether a method can add a watcher to its actor.
+func BeginsWatch(name string) bool { return name == WatchMethod || name == RewatchMethod }
+
+// NoticePrefix starts the correlation ID of a notice; see [NoticeHeader].
 const NoticePrefix = "\x00watch "
+
+// NoticeHeader is the correlation ID of a notice.
+type NoticeHeader struct {
+	// Watch and Renewals are from the watched actor's messages.Relation.
+	Watch, Renewals uint64
+	// Restated means that the watcher may already know what the notice says.
+	Restated bool
+}
+
+// Encode returns the correlation ID. Below level 6, it has only Watch.
+func (h NoticeHeader) Encode() string {
+	text := NoticePrefix + strconv.FormatUint(h.Watch, 10)
+	if h.Renewals > 0 || h.Restated {
+		text += " " + strconv.FormatUint(h.Renewals, 10)
+	}
+	if h.Restated {
+		text += " restated"
+	}
+	return text
+}
+
+// ParseNoticeHeader reverses [NoticeHeader.Encode].
+func ParseNoticeHeader(text string) (h NoticeHeader, isNotice bool) {
+	text, isNotice = strings.CutPrefix(text, NoticePrefix)
+	if !isNotice {
+		return h, false
+	}
+	watch, rest, _ := strings.Cut(text, " ")
+	renewals, _, restated := strings.Cut(rest, " ")
+	h.Watch, _ = strconv.ParseUint(watch, 10, 64)
+	h.Renewals, _ = strconv.ParseUint(renewals, 10, 64)
+	h.Restated = restated
+	return h, true
+}
 
 // IsNotice reports whether a send, which may be nil, is a notice.
 func IsNotice(s *messages.Send) bool { return strings.HasPrefix(s.GetCorrelationId(), NoticePrefix) }

@@ -24,6 +24,8 @@ const (
 	TopicReceipts    = "Receipts"
 	// TopicContinue is the command with which a topic splits its work into turns.
 	TopicContinue = "Continue"
+	// TopicReconcile probes all subscribers, from a messages.TopicPage on; see [ReconcileMethod].
+	TopicReconcile = "Reconcile"
 	// TopicErase takes a messages.TopicErasure.
 	TopicErase = "Erase"
 	// TopicRoom is the query that rejects while the topic is full. TopicLags answers a messages.TopicPage.
@@ -62,10 +64,12 @@ type TopicHeader struct {
 	Left uint64
 	// DiscardUntil is that of the messages.TopicSubscriber.
 	DiscardUntil uint64
+	// Time is that of the messages.TopicMessage, and Delay how much earlier it was published. Both are 0 below level 6.
+	Time, Delay uint64
 }
 
-func (h *TopicHeader) fields() [6]*uint64 {
-	return [...]*uint64{&h.Relation, &h.Batch, &h.Number, &h.Previous, &h.Left, &h.DiscardUntil}
+func (h *TopicHeader) fields() [8]*uint64 {
+	return [...]*uint64{&h.Relation, &h.Batch, &h.Number, &h.Previous, &h.Left, &h.DiscardUntil, &h.Time, &h.Delay}
 }
 
 // Alone reports whether a message is a whole batch. Its subscriber sends no acknowledgment, because the success of the
@@ -77,13 +81,16 @@ func (h *TopicHeader) DiscardsIfFailing() bool { return h.Number != 0 && h.Numbe
 
 // Repeats reports whether two batches consist of the same single message. A subscriber's turn can't tell them apart.
 func (h *TopicHeader) Repeats(earlier TopicHeader) bool {
-	return h.Alone() && earlier.Alone() && h.Relation == earlier.Relation && h.Number == earlier.Number
+	return h.Alone() && earlier.Alone() && h.Relation == earlier.Relation && h.Number == earlier.Number && h.Time == earlier.Time
 }
 
 // Encode returns the correlation ID.
 func (h *TopicHeader) Encode() string {
 	text := make([]byte, 0, 64)
 	for _, field := range h.fields() {
+		if field == &h.Time && h.Time == 0 {
+			break
+		}
 		text = append(strconv.AppendUint(text, *field, 10), ' ')
 	}
 	return string(text[:len(text)-1])
@@ -92,6 +99,9 @@ func (h *TopicHeader) Encode() string {
 // ParseTopicHeader reverses [TopicHeader.Encode]. Other text gives a header that fits no subscription.
 func ParseTopicHeader(text string) (h TopicHeader) {
 	for _, field := range h.fields() {
+		if text == "" {
+			break
+		}
 		var number string
 		number, text, _ = strings.Cut(text, " ")
 		*field, _ = strconv.ParseUint(number, 10, 64)

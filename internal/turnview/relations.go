@@ -65,9 +65,15 @@ func RelationChanges(t *messages.Turn) (list []string) {
 			list = append(list, "subscribed to "+key)
 		case w.GetBucket() == protocol.WatchedBucket && w.GetDeleted():
 			list = append(list, "stopped watching "+key)
-		case w.GetBucket() == protocol.WatchedBucket:
+		case w.GetBucket() == protocol.WatchedBucket && !isByNotice(w):
 			list = append(list, "started watching "+key)
 		}
 	}
 	return list
+}
+
+// isByNotice reports whether a write to a watch only records a notice.
+func isByNotice(w *messages.BucketWrite) bool {
+	r := &messages.Relation{}
+	return proto.Unmarshal(w.GetValue(), r) == nil && r.GetByNotice()
 }

@@ -113,6 +113,8 @@ type Request struct {
 	SenderHandlesRejection bool
 	// SendNumber implements [Effects.SendNumber].
 	SendNumber uint64
+	// HasTasks is set for a watch of an actor that has open tasks, and may have no data.
+	HasTasks bool
 	// CountsAsFailed is set by [Warnings.CountAsFailed].
 	CountsAsFailed bool
 }
@@ -136,6 +138,8 @@ type Hints struct {
 	CachedBuckets []string
 	// KeepsInputs is set by the option of that name.
 	KeepsInputs bool
+	// Departure is the second command of the option Presence, if there is one.
+	Departure string
 	// Workflow is nil unless the behavior's actors are runs.
 	Workflow *Workflow
 }

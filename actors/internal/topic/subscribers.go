@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -129,6 +130,9 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 	for _, number := range numbers {
 		h.Previous, h.Number = h.Number, number
 		h.Left--
+		if lib.Allows(feature.Reconciliation) {
+			setTimes(&h, t.message(number))
+		}
 		payload := t.message(number).GetPayload()
 		lib.Send(&messages.Send{
 			Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: payload, CorrelationId: h.Encode(),
@@ -138,6 +142,13 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 		t.bytes += len(payload)
 	}
 	return true
+}
+
+// setTimes adds the times by which a subscriber recognizes a message after the topic went back.
+func setTimes(h *protocol.TopicHeader, m *messages.TopicMessage) {
+	published := cmp.Or(m.GetPublished(), m.GetTime())
+	h.Time = uint64(m.GetTime())
+	h.Delay = uint64(max(m.GetTime()-published, 0))
 }
 
 // nextBatch returns the messages of a subscriber's next batch, and where it ends. It lacks those that were erased.
@@ -215,7 +226,7 @@ func (t *turn) probe(page *messages.TopicPage) {
 	done := func() bool { return t.State.GetBusy() == 0 }
 	visit := func(s *messages.TopicSubscriber) bool {
 		if !s.GetBacksOff() {
-			return t.sendProbe(s)
+			return t.probeIfDue(s)
 		}
 		return (page.GetRetryAll() || t.backoffIsOverdue(s)) && t.endBackoff(s)
 	}
@@ -226,15 +237,30 @@ func (t *turn) probe(page *messages.TopicPage) {
 	t.State.TimerSet = false
 }
 
-// sendProbe asks a subscriber about its batch, and reports whether that was due.
-func (t *turn) sendProbe(s *messages.TopicSubscriber) bool {
+// probeIfDue asks a subscriber about its batch, and reports whether that was due.
+func (t *turn) probeIfDue(s *messages.TopicSubscriber) bool {
 	if s.BatchEnd == nil || t.ageOfBatch(s)>>s.GetProbes() < probeAfter {
 		return false
 	}
 	s.Probes++
+	t.sendProbe(s)
+	return true
+}
+
+// reconcile asks a page of subscribers whether they still subscribe, and whether their batches have ended.
+func (t *turn) reconcile(page *messages.TopicPage) {
+	next := t.changePage(page.GetFrom(), func() bool { return false }, func(s *messages.TopicSubscriber) bool {
+		t.sendProbe(s)
+		return false
+	})
+	if next != nil {
+		t.sendToSelf(protocol.TopicReconcile, &messages.TopicPage{From: next})
+	}
+}
+
+func (t *turn) sendProbe(s *messages.TopicSubscriber) {
 	h := protocol.TopicHeader{Relation: uint64(s.GetRelation()), Batch: s.GetBatch()}
 	actors.ForLibrary(t).Send(&messages.Send{
 		Kind: s.GetKind(), Key: s.GetKey(), Method: protocol.ProbeMethod, CorrelationId: h.Encode(),
 	})
-	return true
 }

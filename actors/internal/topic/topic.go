@@ -61,6 +61,7 @@ func Behavior() *actors.Behavior {
 		on(resume, func(t *turn, _ *emptypb.Empty) { t.State.Continues = false }),
 		on(erase, (*turn).erase),
 		on(probe, (*turn).probe),
+		on(command[*messages.TopicPage](protocol.TopicReconcile), (*turn).reconcile),
 		actors.Read(actors.NewQuery[*emptypb.Empty, *emptypb.Empty](kind, protocol.TopicRoom), room),
 		actors.Read(actors.NewQuery[*messages.TopicPage, *messages.TopicLags](kind, protocol.TopicLags), lags),
 	)

@@ -81,6 +81,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 			e.Release = string(value)
 		case 130<<3 | varint:
 			e.TagsAnswers = number != 0
+		case 200<<3 | varint:
+			e.Reconciled = number
 		case 7<<3 | varint, 7<<3 | length:
 			return decodeKnown(appendRare(nil, tag, number, value), e)
 		default:

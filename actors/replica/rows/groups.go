@@ -37,7 +37,7 @@ func Standalone(group, part *messages.AppliedRow) *messages.AppliedRow {
 		Time: group.GetTime(), Leaps: group.GetLeaps(), Measured: group.GetMeasured(), RecoveredIndex: group.GetRecoveredIndex(),
 		Voters: group.GetVoters(), VotersOutgoing: group.GetVotersOutgoing(), AutoLeave: group.GetAutoLeave(),
 		Learners: group.GetLearners(), LearnersNext: group.GetLearnersNext(), Peers: group.GetPeers(), TableEpoch: group.GetTableEpoch(),
-		LastAtomic: group.GetLastAtomic(), Eras: erasUpTo(group.GetEras(), group.GetIndex()),
+		LastAtomic: group.GetLastAtomic(), Eras: erasUpTo(group.GetEras(), group.GetIndex()), Reconciled: group.GetReconciled(),
 
 		Turns: part.GetTurns(), LastWork: part.GetLastWork(), LastSends: part.GetLastSends(), Restore: part.GetRestore(),
 		Events: part.GetEvents(), EventsCutIndex: part.GetEventsCutIndex(), EventsCutNumber: part.GetEventsCutNumber(),
@@ -82,6 +82,7 @@ func SeparateEffects(e *messages.Entry, group uint64, count int) []*messages.Ent
 	for i := range all {
 		all[i] = &messages.Entry{
 			Term: e.GetTerm(), Time: e.GetTime(), Leap: e.GetLeap(), TagsAnswers: e.GetTagsAnswers(), Release: e.GetRelease(),
+			Reconciled: e.GetReconciled(),
 		}
 	}
 	at := func(offset uint32) *messages.Entry { return all[min(int(offset), count)] }

@@ -173,6 +173,9 @@ func BucketPrefix(space uint64, id actors.ActorID) []byte {
 	return appendNames(rowKey(space, rowBucket), id.Kind, id.Key)
 }
 
+// BucketSpan returns the bounds of the entries of all buckets.
+func BucketSpan(space uint64) (from, to []byte) { return rowSpan(space, rowBucket) }
+
 // BucketKey is the key of an entry of a bucket.
 func BucketKey(space uint64, id actors.ActorID, bucket string, entry []byte) []byte {
 	k := appendSpace(make([]byte, 0, spaceBytes+4+len(id.Kind)+len(id.Key)+len(bucket)+len(entry)), space)

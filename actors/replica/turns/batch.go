@@ -24,6 +24,8 @@ type Request struct {
 	Erase bool
 	// DespiteDamage lets a deletion go ahead although some of the actor's relations can't be read.
 	DespiteDamage bool
+	// HasTasks is that of library.Request.
+	HasTasks bool
 	// Fired is the timer that is due, Delivery the send that the turn handles; each is nil if the
 	// turn has another cause.
 	Fired    *messages.Fired

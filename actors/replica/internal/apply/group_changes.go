@@ -68,6 +68,7 @@ func (g *groupChanges) of(offset uint32) *changes {
 func (g *groupChanges) add(e *messages.Entry, index uint64) {
 	g.next.Time = max(g.next.GetTime(), e.GetTime())
 	g.next.Leaps += e.GetLeap()
+	g.next.Reconciled = max(g.next.GetReconciled(), e.GetReconciled())
 	g.tagsAnswers = e.GetTagsAnswers()
 	g.next.Measured = max(g.next.GetMeasured(), g.sessionTime())
 	for _, t := range e.GetTurns() {

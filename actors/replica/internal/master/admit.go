@@ -123,6 +123,12 @@ func (m *Master) admitTurn(t *turn) {
 	if b == nil && m.env.Cfg.Behaviors[id.Kind] == nil && m.kinds.serveElsewhere(t) {
 		return
 	}
+	if t.Delivery != nil && (problem != nil || m.verdicts.actors[id] != nil) { // other sends are spared the read
+		if receiver, current := m.active.currentCommand(t); current != nil {
+			b, method, problem = receiver, current, nil
+			t.Method = current
+		}
+	}
 	if c.GetDelete() && m.env.Cfg.Behaviors[id.Kind] == nil {
 		b, problem = m.active.standIn(t, id, problem)
 	}

@@ -168,6 +168,7 @@ func (m *Master) StartWork() {
 	m.firing.ticked(m.clock.Now())
 	m.failing.Retry()
 	m.verdicts.ticked()
+	m.reconciler.ticked()
 	m.firing.fireReady()
 	m.active.passivateExpired()
 }

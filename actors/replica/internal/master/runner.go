@@ -92,7 +92,7 @@ func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	rn.start(a)
 }
 
-// enqueueOwn queues a command of the master itself, at an actor whose kind the node has. Nothing repeats it.
+// enqueueOwn queues a command of the master itself. Nothing repeats it.
 func (rn *runner) enqueueOwn(id actors.ActorID, method string, request proto.Message, done func(*messages.Reply)) {
 	req := &call.Request{
 		Partition: rn.env.Cfg.PartitionOf(id.Kind, id.Key), Done: done,
@@ -100,7 +100,7 @@ func (rn *runner) enqueueOwn(id actors.ActorID, method string, request proto.Mes
 	}
 	rn.ledger.started(req)
 	t := rn.ledger.newTurn(req)
-	b := rn.env.Cfg.Behaviors[id.Kind]
+	b := rn.active.behaviorOrPlaceholder(id)
 	t.Method, _ = b.Method(method)
 	rn.enqueue(t, id, b)
 }
@@ -154,6 +154,7 @@ func (rn *runner) start(a *activation) {
 	run.Make(len(run.requests))
 	for i, t := range run.requests {
 		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
+		run.Turns[i].HasTasks = a.version == 0 && rn.watchFindsTasks(a, t)
 		run.Turns[i].Trace = t.req.Call.GetTrace()
 		rn.contention.endWait(a.ID, t)
 		if i > 0 && rn.env.Planted("caller-of-batch") {

@@ -31,6 +31,7 @@ type speculation struct {
 	verdicts     *verdicts
 
 	eventReads eventReads
+	reconciler *reconciler
 }
 
 // speculate replaces the speculation with empty parts.
@@ -78,6 +79,9 @@ func (m *Master) speculate() {
 	}
 	s.runner.asks, s.runner.verdicts, s.recorder.verdicts = s.asks, s.verdicts, s.verdicts
 	s.failing.OnFailure = s.verdicts.workFailed
+	s.reconciler = &reconciler{
+		env: env, state: state, log: m.log, pipeline: s.pipeline, outbox: s.outbox, runner: s.runner, quota: env.NewQuota(),
+	}
 	s.eventReads = eventReads{quota: env.NewQuota()}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,

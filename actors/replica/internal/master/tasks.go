@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,6 +47,11 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 		}
 	}
 	return true
+}
+
+// watchFindsTasks reports whether a turn begins a watch of an actor with open tasks. Such an actor is not gone, even without data.
+func (rn *runner) watchFindsTasks(a *activation, t *turn) bool {
+	return t.Delivery != nil && protocol.BeginsWatch(t.Name()) && len(a.Behavior.Works()) > 0 && rn.tasks.Has(a.pt, a.ID)
 }
 
 // startBehindTasks starts the turns that waited until the tasks of their partitions were loaded.

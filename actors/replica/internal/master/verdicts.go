@@ -183,7 +183,7 @@ func (vs *verdicts) recorded(a *activation, t *turn, done *actors.Effects) {
 		return r.Work.GetType() == messages.WorkType_WORK_TYPE_TIMER &&
 			slices.ContainsFunc(done.Timers, func(c *messages.TimerChange) bool { return c.GetName() == r.Work.GetName() })
 	})
-	if t.Name() == protocol.WatchMethod {
+	if protocol.BeginsWatch(t.Name()) {
 		e.reported = false
 	}
 	if done.Deleted {

@@ -229,6 +229,25 @@ func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 	slices.Sort(turn.CanceledTasks)
 }
 
+// Has reports whether an actor has an open task. For a queued task, the hash of the actor's key decides.
+func (tb *Table) Has(pt *apply.Partition, id actors.ActorID) bool {
+	tb.finishLoad(pt)
+	hash := hashOf(id.Key, "")
+	for _, l := range tb.waiting.lines {
+		for e := range l.between(hash&^labelBits, hash|labelBits) {
+			if l.kind == id.Kind && uint32(e.offset) == pt.Offset {
+				return true
+			}
+		}
+	}
+	for _, t := range tb.open.inMemory {
+		if !t.ended && t.actor() == id {
+			return true
+		}
+	}
+	return false
+}
+
 // create adds the task of a recorded turn, with its first start if a slot is free.
 func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	tb.lastID[pt.Number]++

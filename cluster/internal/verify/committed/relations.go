@@ -3,8 +3,6 @@ package committed
 import (
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -29,7 +27,7 @@ type relationKey struct{ bucket, key string }
 // relation is the value of that entry.
 type relation struct {
 	id uint64
-	// failing is what a watcher was last told. It is nil for the watcher of a backup.
+	// failing is what a watcher was last told. It is nil for the watcher of a backup, and for a restated one.
 	failing *bool
 }
 
@@ -46,8 +44,8 @@ func (l *Log) relationsOf(r *Turn) {
 		return
 	case r.request == nil || !r.HandlesRelation() || protocol.IsRelationMethod(r.request.GetMethod()):
 	case protocol.IsNotice(r.request):
-		id, _ := strconv.ParseUint(strings.TrimPrefix(r.request.GetCorrelationId(), protocol.NoticePrefix), 10, 64)
-		l.stillRelated(r, relationKey{protocol.WatchedBucket, r.Origin.Actor.String()}, id)
+		h, _ := protocol.ParseNoticeHeader(r.request.GetCorrelationId())
+		l.stillRelated(r, relationKey{protocol.WatchedBucket, r.Origin.Actor.String()}, h.Watch)
 	default:
 		l.messageTaken(r)
 	}
@@ -97,7 +95,7 @@ func (l *Log) relationsWritten(r *Turn) {
 				l.relations[r.Actor] = map[relationKey]*relation{}
 			}
 			l.relations[r.Actor][key] = &relation{id: uint64(value.GetId())}
-			if !r.restored {
+			if !r.restored && r.Method != protocol.RewatchMethod {
 				l.relations[r.Actor][key].failing = new(false)
 			}
 		}
@@ -108,7 +106,8 @@ func (l *Log) relationsWritten(r *Turn) {
 func (l *Log) checkNotices(r *Turn) {
 	ended := l.endedWatches(r)
 	for _, s := range r.Message.GetSends() {
-		if !protocol.IsNotice(s) {
+		h, isNotice := protocol.ParseNoticeHeader(s.GetCorrelationId())
+		if !isNotice {
 			continue
 		}
 		watcher := s.GetKind() + "/" + s.GetKey()
@@ -121,7 +120,7 @@ func (l *Log) checkNotices(r *Turn) {
 			l.World.Reached(ProbeNoticed)
 		case own == nil || (!failing && n.GetChange() != actors.Recovered):
 			l.violate(oneNoticePerDeletion, r, "sends {%v} to %s without a reason", n, watcher)
-		case own.failing != nil && *own.failing == failing:
+		case own.failing != nil && *own.failing == failing && !h.Restated:
 			l.violate(noticesAlternate, r, "sends {%v} to %s, which knows that", n, watcher)
 		default:
 			own.failing = &failing
@@ -134,7 +133,7 @@ func (l *Log) checkNotices(r *Turn) {
 
 // endedWatches returns the watchers of an actor that a turn deletes, or the watcher that the turn does not accept.
 func (l *Log) endedWatches(r *Turn) map[string]bool {
-	if r.Method == protocol.WatchMethod && len(r.Message.GetBuckets()) == 0 {
+	if protocol.BeginsWatch(r.Method) && len(r.Message.GetBuckets()) == 0 {
 		return map[string]bool{r.Origin.Actor.String(): true}
 	}
 	if !r.Message.GetState().GetDeleted() {

@@ -110,8 +110,12 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 	}
 	s := st.sends[i]
 	pair := s.pair()
+	method := s.send.GetMethod()
+	if pair[0].Kind == protocol.TopicKind || protocol.IsNotice(s.send) || protocol.IsDeparture(s.send) {
+		method = cmp.Or(r.Method, method) // the receiver may have replaced the command
+	}
 	if r.Actor != pair[1] || d.GetFromKind() != pair[0].Kind ||
-		d.GetFromKey() != pair[0].Key || (r.Method != "" && r.Method != s.send.GetMethod()) {
+		d.GetFromKey() != pair[0].Key || (r.Method != "" && r.Method != method) {
 		l.World.Violate("sends arrive at their receiver", "%s takes %s of %s, sent by %s", r.Place(), s.send.GetMethod(), pair[1], pair[0])
 	}
 	if s.taken != nil {
@@ -127,7 +131,7 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 			r.Place(), d.GetSequence(), d.GetSource(), first.send.GetSequence(), pair[0])
 	}
 	st.queues[pair] = slices.DeleteFunc(queue, func(q *sendRecord) bool { return q == s })
-	r.Method = s.send.GetMethod()
+	r.Method = method
 	r.payload = s.send.GetPayload()
 	r.known, r.request = true, s.send
 	if d.GetGiveUp() != "" {

@@ -131,6 +131,9 @@ func (l *Log) messageTaken(r *Turn) {
 	if !l.stillRelated(r, relationKey{protocol.TopicsBucket, name}, h.Relation) || why.GetCode() == protocol.TakenBack {
 		return
 	}
+	if r.Method == protocol.DroppedMethod {
+		l.violate(topicOrder, r, "drops message %d of %s", h.Number, name)
+	}
 	switch ofBackup := r.Origin.Index == 0; {
 	case s == nil && !ofBackup:
 		l.violate(topicOrder, r, "takes a message of %s, which has no such subscriber", name)
