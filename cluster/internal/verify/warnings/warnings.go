@@ -26,6 +26,7 @@ const (
 	codeLostFailure   = "unhandled_failure"
 	codeFailingWork   = "failing_work"
 	codeParkedRun     = "parked_run"
+	codeEmptyChild    = "empty_child"
 )
 
 // casesMin is the number of cases that a suspicion needs if one could be a coincidence.
@@ -53,6 +54,7 @@ func Check(log *committed.Log, seed uint64) {
 		c.checkUnhandled()
 		c.checkRetries()
 		c.checkTimers()
+		c.checkWatches()
 		c.checkRuns(log.Actors())
 	})
 }

@@ -344,6 +344,31 @@ func TestUnhandledRejectionsAndFailures(t *testing.T) {
 	}
 }
 
+func TestEmptyChild(t *testing.T) {
+	parent := func(works bool) func(string) *actors.Behavior {
+		return func(kind string) *actors.Behavior {
+			begin := command(kind, "Begin")
+			done := command(kind, "Done")
+			work := actors.NewTask[record, record](kind, "Work")
+			noticed := actors.NewInternalCommand[*actors.Notice, record](kind, "Noticed")
+			return actors.Define(kind, on(done, func(tx, record) {}),
+				on(command(kind, "Start"), func(tx tx, _ record) {
+					child := actors.ActorID{Kind: kind, Key: tx.Actor().Key + "-child"}
+					begin.Send(tx, child.Key, nil)
+					tx.Watch(child, noticed)
+				}),
+				on(begin, func(tx tx, _ record) {
+					if works {
+						work.Go(tx, nil, done)
+					}
+				}),
+				actors.Do(work, func(ctx context.Context, m record) (record, error) { return m, sim.Sleep(ctx, 5*time.Second) }),
+				actors.On(noticed, func(tx, *actors.Notice) (record, error) { return nil, nil }))
+		}
+	}
+	simulate(t, []program{{"idle", "empty_child in Begin", parent(false)}, {"working", "", parent(true)}}, "Start")
+}
+
 // Reports come from worker processes as JSON, in any order.
 func TestSeedsAreJudgedTogether(t *testing.T) {
 	seed := func(n uint64, facts ...string) *coverage.Report {
