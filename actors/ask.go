@@ -87,7 +87,7 @@ func (t *turn) ask(q *protocol.Ask) *protocol.Ask {
 		return p.asks[i]
 	}
 	if len(p.asks) == AsksMax {
-		t.fail("the turn has more than %d asks and topics to publish to; split it into several turns", AsksMax)
+		t.fail("the turn has more than %d asks; split it into several turns", AsksMax)
 	}
 	answered := t.activation.answers.Asks
 	if i := slices.IndexFunc(answered, q.Same); i >= 0 {
@@ -114,12 +114,17 @@ func (t *turn) await(q *protocol.Ask) *messages.Reply {
 	case CodeFailed, CodeInvalid, CodeNotFound:
 		t.fail("ask of %s.%s: %s", q.Kind, q.Method, q.Reply.GetMessage())
 	default:
-		t.refuse(&Error{
-			Code: CodeOverloaded, RetryAfter: max(time.Duration(q.Reply.GetRetryAfterMs())*time.Millisecond, askRetryAfter),
-			Message: fmt.Sprintf("nothing was changed, because its ask of %s.%s got no answer: %v", q.Kind, q.Method, FromReply(q.Reply)),
-		})
+		t.refuse(noAnswer(q, fmt.Sprintf("its ask of %s.%s got no answer", q.Kind, q.Method)))
 	}
 	return q.Reply
+}
+
+// noAnswer returns the error of a turn whose ask has met an outage or an overload.
+func noAnswer(q *protocol.Ask, why string) *Error {
+	return &Error{
+		Code: CodeOverloaded, RetryAfter: max(time.Duration(q.Reply.GetRetryAfterMs())*time.Millisecond, askRetryAfter),
+		Message: fmt.Sprintf("nothing was changed, because %s: %v", why, FromReply(q.Reply)),
+	}
 }
 
 // waitForAnswers ends the handler, so that the host gets the missing answers.
@@ -134,5 +139,9 @@ func (t *turn) waitForAnswers() {
 		t.fail("ask of %s.%s: the turn has already waited %d times; make all asks before the first Get, "+
 			"and keep tx.Now and quickly changing state out of their requests", q.Kind, q.Method, AskWaitsMax)
 	}
+	t.waitFor(missing)
+}
+
+func (t *turn) waitFor(missing *protocol.UnansweredError) {
 	t.refuse(&Error{Code: CodeUnavailable, Message: missing.Error(), Err: missing})
 }

@@ -3,7 +3,6 @@ package actors
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -69,8 +68,8 @@ func (c Topic[M]) Unsubscribe(tx Turn) {
 
 // Publish sends a message to all subscribers, as an effect of the turn. One actor's messages keep their order.
 //
-// While even the fastest subscriber lags by [TopicLagMax], the turn fails with [CodeOverloaded]. The check is an ask, so the
-// handler runs twice. Turns that handle sends skip it, because a subscriber could otherwise wait for itself.
+// While even the fastest subscriber lags by [TopicLagMax], the turn fails with [CodeOverloaded]. That check makes the
+// handler run twice. Turns that handle sends skip it, because a subscriber could otherwise wait for itself.
 func (c Topic[M]) Publish(tx Turn, msg M) {
 	t := c.inTurn(tx, "Publish")
 	payload, err := t.activation.encode(msg)
@@ -84,9 +83,6 @@ func (c Topic[M]) Publish(tx Turn, msg M) {
 	t.addMessage(len(payload) + len(c.name)).published = true
 	payload = t.encodeOwn(&messages.TopicMessage{Payload: payload, Published: t.publicationTime()})
 	t.addSend(&messages.Send{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicPublish, Payload: payload})
-	if h := t.activation.host; t.from.Kind == "" && h != nil && !h.Repeats {
-		t.ask(&protocol.Ask{Kind: protocol.TopicKind, Key: c.name, Method: protocol.TopicRoom})
-	}
 }
 
 func (c Topic[M]) inTurn(tx Turn, name string) *turn {
@@ -99,25 +95,6 @@ func (c Topic[M]) inTurn(tx Turn, name string) *turn {
 }
 
 func topicActor(name string) ActorID { return ActorID{protocol.TopicKind, name} }
-
-// fullRetryAfter is the pause after a full topic has refused a turn.
-const fullRetryAfter = 200 * time.Millisecond
-
-// checkRoom ends a turn whose messages can't be published.
-func (t *turn) checkRoom() {
-	p := t.effects
-	if p.published && p.erased {
-		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
-	}
-	for _, q := range p.asks {
-		if q.Kind != protocol.TopicKind {
-			continue
-		}
-		if why := t.await(q).GetRejection(); why != nil {
-			t.refuse(&Error{Code: CodeOverloaded, RetryAfter: fullRetryAfter, Message: why.GetMessage()})
-		}
-	}
-}
 
 // sendSubscriptions tells the topics of the turn's subscriptions. They come last in its transaction, so one topic is never locked.
 func (t *turn) sendSubscriptions() {

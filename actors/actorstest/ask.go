@@ -17,7 +17,7 @@ func (w *World) handleWithAsks(s *actorRecord, in *actors.Input) (actors.Effects
 		if missing == nil {
 			return effects, err
 		}
-		if q := missing[0]; w.asksDifferLater(s, *in, missing) {
+		if q := missing[0]; !q.ForRoom() && w.asksDifferLater(s, *in, missing) {
 			return effects, actors.FromReply(refusal(messages.Code_CODE_FAILED, "%s of %s: its ask of %s.%s changes with each run of "+
 				"the handler, so a cluster could never answer it; keep tx.Now out of requests", in.Method.Name, s.id, q.Kind, q.Method))
 		}

@@ -20,6 +20,9 @@ func (a *Ask) Same(other *Ask) bool {
 	return a.Key == other.Key && a.Method == other.Method && a.Kind == other.Kind && bytes.Equal(a.Payload, other.Payload)
 }
 
+// ForRoom reports whether the runtime makes the ask, for a turn that publishes.
+func (a *Ask) ForRoom() bool { return a.Kind == TopicKind }
+
 // Answers has what the earlier runs of a turn's handler have asked.
 type Answers struct {
 	Asks []*Ask
