@@ -39,6 +39,8 @@ type Activation struct {
 	// exists is set if the actor is stored, and withheld if the behavior cannot read the stored state;
 	// see Stored.
 	exists, withheld bool
+	// unreadable is set with Stored.Unreadable.
+	unreadable *unreadableState
 	// older is set if an older version of the behavior wrote the stored state.
 	older        bool
 	buckets      Buckets
@@ -99,7 +101,7 @@ func (b *Behavior) Activate(id ActorID, stored Stored, buckets Buckets) (*Activa
 // ActivateWith is for the engine: it is [Behavior.Activate] with a faster encoder of states.
 func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	a, err := b.load(encoder, id, stored, buckets)
-	if err == nil {
+	if err == nil && a.unreadable == nil {
 		a.hook(b.activated)
 	}
 	return a, err
@@ -121,13 +123,18 @@ func (b *Behavior) load(encoder library.Encoder, id ActorID, stored Stored, buck
 		a.timers[c.GetName()] = c.GetTimer()
 	}
 	if err := a.restore(stored); err != nil {
-		return nil, err
+		return nil, unreadable(err)
 	}
 	return a, nil
 }
 
 // restore decodes the stored state and upgrades it to the behavior's version.
 func (a *Activation) restore(stored Stored) error {
+	if stored.Unreadable != nil {
+		a.exists, a.withheld = true, true
+		a.unreadable = &unreadableState{bytes.Clone(stored.State), stored.Unreadable}
+		return nil
+	}
 	a.exists, a.withheld = stored.Withheld, stored.Withheld
 	if len(stored.State) == 0 && stored.Version == 0 {
 		return nil
@@ -183,6 +190,9 @@ func (a *Activation) Query(in Input) (Effects, error) {
 }
 
 func (a *Activation) run(in Input) (Effects, error) {
+	if a.unreadable != nil && !protocol.IsRelationMethod(in.Method.Name) {
+		return a.runReset(in)
+	}
 	a.running, a.span, a.method = true, in.Span, in.Method
 	a.levelMax, a.answers = in.levelMax, in.Answers
 	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false

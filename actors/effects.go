@@ -19,6 +19,9 @@ type Stored struct {
 	// Withheld is set if the actor has a state that the behavior cannot read. It is for the engine,
 	// which then only deletes or replaces the actor.
 	Withheld bool
+	// Unreadable is the error of an earlier activation from State, or nil. It withholds the state, and fails all handlers
+	// except a supervisor's reset.
+	Unreadable error
 }
 
 // Buckets is for the engine: it is the store from which an activation reads its actor's buckets. It includes the

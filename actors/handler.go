@@ -45,6 +45,7 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 			}
 			if err == nil && tx.effects != nil && !tx.failed() {
 				tx.finishRelations()
+				tx.reportFailingState(tx.State)
 			}
 			return a.finishCommand(m, &tx.turn, tx.State, rep, err)
 		}

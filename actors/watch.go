@@ -20,8 +20,8 @@ type Notice = actorpb.Notice
 const (
 	// Gone ends the watch. The cause is "deleted", "expired", "erased", or "not found" if the watch found no actor.
 	Gone = actorpb.Notice_CHANGE_GONE
-	// Failing means that the actor's handlers keep panicking or timing out, or that it has failing or held work. The cause
-	// is the error.
+	// Failing means that the actor's handlers keep panicking or timing out, that its upgrade fails, that it has failing or
+	// held work, or that it is a parked run. The cause is the error.
 	Failing = actorpb.Notice_CHANGE_FAILING
 	// Recovered follows Failing, once the actor has no such work and has not failed for ten seconds.
 	Recovered = actorpb.Notice_CHANGE_RECOVERED
@@ -146,6 +146,7 @@ func (t *turn) addWatcher(r *messages.Relation) {
 	if !t.storeWatcher(r) || known {
 		return
 	}
+	t.reportFailingState(t.activation.state)
 	if n := t.failingNotice(); n != nil {
 		t.notify(t.from, r, n)
 	}
@@ -184,6 +185,31 @@ func (t *turn) failingNotice() *Notice {
 
 // takeVerdict tells the watchers that the actor has started or stopped failing. The timer asks for the next verdict.
 func (t *turn) takeVerdict(n *Notice) {
+	if own := t.failureOf(t.activation.state); own != nil {
+		n = own // the master sees only the turns that fail
+	}
+	t.announce(n)
+}
+
+// failureOf returns the notice for a state that is failing, such as that of a parked run; nil for any other.
+func (t *turn) failureOf(state proto.Message) *Notice {
+	if failure := t.activation.behavior.hints.Failure; failure != nil {
+		if cause := failure(state); cause != "" {
+			return &Notice{Change: Failing, Cause: cause}
+		}
+	}
+	return nil
+}
+
+// reportFailingState tells the watchers of such a state, unless they know the actor as failing.
+func (t *turn) reportFailingState(state proto.Message) {
+	n := t.failureOf(state)
+	if n != nil && !t.pending().deleted && t.activation.timers[protocol.FailingTimer] == nil && t.counts().GetWatchers() > 0 {
+		t.announce(n)
+	}
+}
+
+func (t *turn) announce(n *Notice) {
 	_, wasFailing := t.activation.timers[protocol.FailingTimer]
 	isFailing := n.GetChange() == Failing
 	if isFailing != wasFailing {

@@ -2,6 +2,7 @@ package actorstest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
@@ -175,6 +176,11 @@ func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects,
 			stored.Version = s.behavior.Version() // as in a cluster, the actor exists without a state
 		}
 		s.live, err = s.behavior.Activate(s.id, stored, &s.shelf)
+		if errors.Is(err, protocol.ErrUnreadableState) && in.Method != nil {
+			defer func() { s.live = nil }()
+			stored.Unreadable = err
+			s.live, err = s.behavior.Activate(s.id, stored, &s.shelf)
+		}
 		if err != nil {
 			return actors.Effects{}, err
 		}

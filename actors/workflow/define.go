@@ -98,6 +98,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
 		Removal:          d.removal,
+		Failure:          failureOfRun,
 		Workflow: &library.Workflow{
 			Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type(),
 			Replayer: rundebug.Replayer(d.replaySaved),
@@ -105,6 +106,18 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	}
 	return d.behavior
 }
+
+// failureOfRun makes a parked run count as failing for its watchers.
+func failureOfRun(state proto.Message) string {
+	parked := state.(*runpb.Run).GetInfo().GetParked()
+	if parked == nil {
+		return ""
+	}
+	return actors.ErrorText("the run is parked: "+parked.GetReason(), noticeBytesMax)
+}
+
+// noticeBytesMax limits the cause in a notice, because one turn sends it to all watchers.
+const noticeBytesMax = 256
 
 // fail panics because a workflow is defined incorrectly.
 func (d *definition) fail(format string, args ...any) {

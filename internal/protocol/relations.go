@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -124,6 +125,9 @@ const (
 	// RecoveredAfter is how long an actor must not fail to have recovered. It limits the notices about a flapping actor.
 	RecoveredAfter = 10 * time.Second
 )
+
+// ErrUnreadableState is the cause of the error of an actor whose state can't be decoded or upgraded. It counts as a failure.
+var ErrUnreadableState = errors.New("the state is unreadable")
 
 // IsRuntimeTimer reports whether a timer belongs to the runtime, and not to its actor's code.
 func IsRuntimeTimer(c *messages.TimerChange) bool { return IsExpiry(c) || IsRelationTimer(c.GetName()) }

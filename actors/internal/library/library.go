@@ -134,6 +134,8 @@ type Hints struct {
 	// Removal returns the further effects of an actor's deletion or erasure without a handler, from feature level 4 on.
 	// It must not change the state.
 	Removal func(key string, state proto.Message, erase bool) Removal
+	// Failure returns why an actor with this state is failing although its turns commit, or an empty string.
+	Failure func(state proto.Message) string
 	// CachedBuckets are the buckets whose entries a turn may take from [Turn.Cache] instead of reading them.
 	CachedBuckets []string
 	// KeepsInputs is set by the option of that name.

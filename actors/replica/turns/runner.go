@@ -123,27 +123,41 @@ func (t *Turn) holdsOthers() bool {
 }
 
 // runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to the first
-// turn that needs no state. That turn runs on an empty state and ends the batch.
+// turn that needs no state, or may be a supervisor's reset. That turn runs without the state, and ends the batch.
 func (r *Runner) runWithoutState(b *Batch, why error) {
 	b.NotActivated = true
+	sendFailed := false
 	for i := range b.Turns {
 		t := &b.Turns[i]
-		if !t.NeedsState() && t.Delivery != nil && i > 0 {
-			return // an earlier send of the same actor may have failed
+		if stored, runs := b.Start.withoutState(t, why); runs {
+			if t.Delivery != nil && sendFailed {
+				return // that send may be of the same actor
+			}
+			why = r.activate(&Start{Stored: stored, Buckets: b.Start.Buckets})
 		}
-		if !t.NeedsState() {
-			why = r.activate(&Start{Stored: actors.Stored{Timers: b.Start.Stored.Timers, Withheld: true}, Buckets: b.Start.Buckets})
-		}
+		sendFailed = sendFailed || t.Delivery != nil
 		if why != nil {
 			t.Ran, t.Err = true, why
 			t.watched = r.watch.Of(t.Method)
 			t.count()
 			continue
 		}
+		b.current.Store(int32(i))
 		r.turn(b, t, uint64(i))
+		t.watched = r.watch.Of(t.Method)
+		t.count()
 		r.live = nil
 		return
 	}
+}
+
+// withoutState returns what a turn runs on after its actor's activation has failed, or false if it can't run.
+func (s *Start) withoutState(t *Turn, why error) (actors.Stored, bool) {
+	if !t.NeedsState() {
+		return actors.Stored{Timers: s.Stored.Timers, Withheld: true}, true
+	}
+	mayReset := (t.Delivery != nil || t.Atomic != nil) && errors.Is(why, protocol.ErrUnreadableState)
+	return actors.Stored{Timers: s.Stored.Timers, State: s.Stored.State, Unreadable: why}, mayReset
 }
 
 func (r *Runner) activate(s *Start) error {
@@ -233,7 +247,9 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()
 	}
-	rec = r.recordingOf(t, in.Seed)
+	if !b.NotActivated { // a sample needs the state
+		rec = r.recordingOf(t, in.Seed)
+	}
 	switch {
 	case rec != nil:
 		t.Effects, t.Err = r.live.Record(in, &rec.Recording)

@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -422,6 +421,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		reply = refusal
 	} else if done.Err != nil {
 		reply = rn.env.ErrorReply(t.req.Call, done.Err)
+		rn.verdicts.checkActivation(t, done.Err)
 	}
 	if t.read != nil {
 		reply.DependsOnCaller, reply.DependsOnTime = done.Effects.DependsOnCaller, done.Effects.DependsOnTime
@@ -464,9 +464,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 // answerFailure answers a turn whose handler returned an error. An uncommitted state may have
 // caused the failure, so the answer waits for its commit.
 func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
-	if held := reply.GetHold() != 0; held || (t.Delivery != nil && failing.Fails(reply)) {
-		rn.verdicts.turnFailed(t, reply.GetMessage(), held)
-	}
+	rn.verdicts.errorReturned(t, reply)
 	if t.req.Call.GetCause() == nil {
 		rn.reads.answerError(t, reply)
 		return

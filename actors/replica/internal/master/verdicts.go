@@ -2,6 +2,7 @@ package master
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -82,6 +83,21 @@ func (vs *verdicts) turnFailed(t *turn, cause string, held bool) {
 	}
 	if e := vs.add(t.actor(), cause, held); e != nil && t.Delivery != nil {
 		e.sends[t.lane(guard.SendOrder)] = true
+	}
+}
+
+// errorReturned counts the error of a send, and of held work. A client's own request may have caused that of a call.
+func (vs *verdicts) errorReturned(t *turn, reply *messages.Reply) {
+	held := reply.GetHold() != 0
+	if held || (t.Delivery != nil && failing.Fails(reply)) || (t.Atomic != nil && reply.GetCode() == messages.Code_CODE_FAILED) {
+		vs.turnFailed(t, reply.GetMessage(), held)
+	}
+}
+
+// checkActivation counts the error of a call or query if the actor's state has caused it, as with a broken upgrade.
+func (vs *verdicts) checkActivation(t *turn, err error) {
+	if t.Delivery == nil && t.Atomic == nil && errors.Is(err, protocol.ErrUnreadableState) {
+		vs.turnFailed(t, actors.ToReply(err).GetMessage(), false)
 	}
 }
 
