@@ -62,8 +62,12 @@ type Answer[Rep proto.Message] struct {
 
 // Get returns the query's reply. If the query has rejected, the turn is rejected with the same code. The
 // message stays out, because the other actor's erasure could not reach this actor's log and stored replies.
+//
+// A rejection ends a timer's firing, a send or a topic's message for good. If nobody learns of it, the node logs and counts
+// it. To continue instead, check [Answer.Err] first.
 func (a Answer[Rep]) Get() Rep {
 	if err := a.Err(); err != nil {
+		a.turn.reportRejectedAsk(a.ask)
 		why := Reject(RejectionOf(err).GetCode(), "its ask of %s.%s was rejected", a.ask.Kind, a.ask.Method)
 		a.turn.refuse(&Error{Code: CodeRejected, Rejection: RejectionOf(why)})
 	}
@@ -72,6 +76,16 @@ func (a Answer[Rep]) Get() Rep {
 		a.turn.fail("ask of %s", textOf(err))
 	}
 	return reply
+}
+
+// reportRejectedAsk reports the end of a turn, unless its caller or sender gets the rejection. A topic only skips the message.
+func (t *turn) reportRejectedAsk(q *protocol.Ask) {
+	hasCaller := t.from.Kind == "" && t.fired == nil && t.task == nil
+	if hasCaller || (t.from.Kind != protocol.TopicKind && (libraryTurn{t}).SenderHandlesRejection()) {
+		return
+	}
+	t.reportIncident(protocol.AskRejected, "a turn was dropped because its ask was rejected; check Err before Get",
+		"query", q.Kind+"."+q.Method, "code", q.Reply.GetRejection().GetCode())
 }
 
 // Err returns the query's rejection, or nil; see [RejectionOf].

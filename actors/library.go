@@ -116,6 +116,14 @@ func (l libraryTurn) Warn(message string, args ...any) {
 	a.turnLogger().Warn(message, args...) //nolint:sloglint // callers pass constants
 }
 
+// reportIncident counts and logs an incident. The message must be a constant.
+func (t *turn) reportIncident(incident protocol.Incident, message string, args ...any) {
+	if h := t.activation.host; h != nil && h.CountIncident != nil {
+		h.CountIncident(t.actor.Kind, incident)
+	}
+	libraryTurn{t}.Warn(message, args...)
+}
+
 func (l libraryTurn) CountAsFailed() {
 	if h := l.t.activation.host; h != nil {
 		h.Request.CountsAsFailed = true

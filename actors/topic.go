@@ -43,6 +43,9 @@ func (c Topic[M]) String() string { return c.name }
 //
 // The topic joins the turn's transaction, as with [Atomic], so it knows the subscriber when the turn commits. Only in
 // the turn of an atomic send or a task does the subscription travel like an ordinary send.
+//
+// An answer to an ask of the same turn is older than the subscription. So ask for a snapshot in a later turn; see
+// "Start from a snapshot" in docs/concepts/topics.md.
 func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 	t := c.inTurn(tx, "Subscribe")
 	var none M

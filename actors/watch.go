@@ -159,6 +159,7 @@ func (t *turn) storeWatcher(r *messages.Relation) bool {
 		t.notify(t.from, r, &Notice{Change: Gone, Cause: causeNotFound})
 		return false
 	case !found && t.counts().GetWatchers() >= WatchersMax:
+		t.reportIncident(protocol.WatchRefused, "a watch was refused: the actor has too many watchers", "watcher", t.from.String())
 		t.notify(t.from, r, &Notice{Change: Refused, Cause: fmt.Sprintf("it already has %d watchers", WatchersMax)})
 		return false
 	case !found:

@@ -10,15 +10,21 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/overview"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
 
 // openActivity prepares the counts of turns, and the record of the node's load and releases.
 func (p *parts) openActivity() {
 	p.turns = turnwatch.New(p.cfg.Behaviors)
+	p.turns.Clock = func() int64 { return int64(time.Since(p.started)) }
 	p.activity = activity.Open(activity.Config{
 		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release, Calls: p.callStats, Turns: p.turnStats, Logger: p.logger,
 	}, p.started)
+}
+
+func (p *parts) activityAlerts() []apitypes.Alert {
+	return append(p.activity.Alerts(), activity.IncidentAlerts(p.self.GetName(), p.turns)...)
 }
 
 func (p *parts) callStats() []api.CallStats { return p.server.CallStats() }

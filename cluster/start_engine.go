@@ -64,7 +64,7 @@ func (p *parts) startEngine(o *opening) error {
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
-		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activity.Alerts,
+		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

@@ -30,7 +30,7 @@ func (line) MachineChanged(tx *actors.Tx[*pb.Line], n *actors.Notice) (*pb.Empty
 	case n.Change == actors.Gone && tx.State.Resets < resetsMax:
 		tx.State.Resets++
 		startMachine(tx)
-	case n.Change == actors.Gone:
+	case n.Change == actors.Gone, n.Change == actors.Refused:
 		tx.Delete() // escalate: the plant watches this line
 	}
 	return nil, nil

@@ -22,7 +22,10 @@ func startLine(tx *actors.Tx[*pb.Plant], m *pb.Job) {
 }
 
 func (plant) LineChanged(tx *actors.Tx[*pb.Plant], n *actors.Notice) (*pb.Empty, error) {
-	if n.Change == actors.Gone {
+	switch n.Change {
+	case actors.Refused:
+		tx.Logger().Error("a line runs without its supervisor", "line", tx.From().Key, "cause", n.Cause)
+	case actors.Gone:
 		tx.State.Escalations++
 		startLine(tx, &pb.Job{Line: tx.From().Key, Material: steel})
 	}

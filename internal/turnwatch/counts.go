@@ -58,12 +58,19 @@ type Node struct {
 
 	// Methods has the handlers of the program. It never changes.
 	Methods map[*actors.Method]*Method
+	// Incidents has the kinds of the program. It never changes.
+	Incidents map[KindIncident]*IncidentCount
+	// Clock, if set, returns a steady time in nanoseconds.
+	Clock func() int64
 }
 
 // New returns a Node for a program's behaviors.
 func New(behaviors []*actors.Behavior) *Node {
-	n := &Node{Methods: map[*actors.Method]*Method{}}
+	n := &Node{Methods: map[*actors.Method]*Method{}, Incidents: map[KindIncident]*IncidentCount{}}
 	for _, b := range behaviors {
+		for _, incident := range protocol.Incidents() {
+			n.Incidents[KindIncident{b.Kind(), incident}] = &IncidentCount{}
+		}
 		for _, m := range b.Methods() {
 			if !protocol.IsRelationMethod(m.Name) {
 				n.Methods[m] = &Method{Method: m, number: len(n.Methods)}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -101,6 +102,8 @@ type Host struct {
 	Logger *slog.Logger
 	// Warnings limits [Warnings.Warn]; nil: there is no limit.
 	Warnings *WarningLimiter
+	// CountIncident may be nil. Any goroutine may call it.
+	CountIncident func(kind string, incident protocol.Incident)
 	// Request changes before each turn, so every activation has its own copy of the Host.
 	Request Request
 }

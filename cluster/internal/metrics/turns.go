@@ -13,17 +13,24 @@ type turnsCollector struct{ turns *turnwatch.Node }
 var (
 	outcomesDesc = desc("turns_total", "Turns and queries that ended on this node.", "kind", "method", "cause", "outcome")
 	durationDesc = desc("turn_duration_seconds", "Time of the handlers of those turns and queries.", "kind", "method")
+	incidentDesc = desc("turn_incidents_total",
+		"Turns that a rejected ask has dropped, refused watches, and turns that waited over a second for the memory of their asks.",
+		"kind", "incident")
 )
 
 // Describe implements prometheus.Collector.
 func (turnsCollector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- outcomesDesc
 	ch <- durationDesc
+	ch <- incidentDesc
 }
 
 // Collect implements prometheus.Collector. All outcomes of a cause appear together, because a counter that starts late hides
 // its first increase.
 func (c turnsCollector) Collect(ch chan<- prometheus.Metric) {
+	for of, n := range c.turns.Incidents {
+		ch <- counterOf(incidentDesc, n.Count.Load(), of.Kind, string(of.Incident))
+	}
 	for _, m := range c.turns.Methods {
 		h := m.Seconds()
 		if h.Count == 0 {
