@@ -33,6 +33,7 @@ const (
 	StateLoading
 	ReadLock
 	Unreadable
+	AskMemory
 	EffectMemory
 	// Count is the number of guards.
 	Count
@@ -178,6 +179,12 @@ var table = [Count]rule{
 		releasedBy:  "a repair, a deletion, or a newer program",
 		appliesTo:   turns &^ stateless,
 		overtakenBy: turns,
+	},
+	AskMemory: {
+		reason:      "waits before its first ask while asks fill their share of memory, and is refused after five seconds",
+		releasedBy:  "askMemory.takeReady, as other asking turns end",
+		appliesTo:   Command | Send | Departure | Timer | TaskStep, // no other turn can ask
+		overtakenBy: turns,                                         // as far as AskOrder allows
 	},
 	EffectMemory: {
 		reason:      "is refused after its handler, because its tasks or its transaction find no memory",

@@ -31,6 +31,14 @@ type asks struct {
 	// ready has those whose queries have ended.
 	ready     []*askWait
 	sequences map[sequence]*askWait
+	memory    askMemory
+}
+
+func newAsks(env *shared.Env, l *ledger, rn *runner) *asks {
+	return &asks{
+		env: env, ledger: l, runner: rn, sequences: map[sequence]*askWait{},
+		memory: askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
+	}
 }
 
 // sequence identifies turns that keep their order: the sends between two actors, or the timers of one.
@@ -39,22 +47,21 @@ type sequence struct {
 	lane  turnLane
 }
 
-// askWait is one wait of a turn.
+// askWait is one wait of a turn, for answers or for their memory.
 type askWait struct {
 	asks     *asks
 	behavior *actors.Behavior
 	// turns starts with that turn, which the later ones of its sequence follow. It is nil after the wait.
 	turns []*turn
-	// open counts the queries that have not ended, and bytes the memory of the answers. Any goroutine changes them.
-	open, bytes atomic.Int64
+	// open counts the queries that have not ended, and smallBytes the memory of the small answers. Any goroutine changes them.
+	open, smallBytes atomic.Int64
+	largeBytes       int
+	// asking is set if the wait has queries, and overflowed if one of them or its answer has found no memory.
+	asking, overflowed bool
 }
 
-const (
-	// askTimeMax limits a wait. It outlasts a failover.
-	askTimeMax = 5 * time.Second
-	// askOverhead is the memory of a query in flight, besides its request.
-	askOverhead = 1 << 10
-)
+// askTimeMax limits a wait. It outlasts a failover.
+const askTimeMax = 5 * time.Second
 
 var askedCause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
 
@@ -67,13 +74,17 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	if t.Earlier == nil {
 		t.Earlier = &call.EarlierRuns{Seed: seed}
 	}
-	t.Earlier = &call.EarlierRuns{Seed: t.Earlier.Seed, Answers: t.Earlier.Answers.With(missing)}
 	w := &askWait{asks: as, behavior: a.Behavior, turns: []*turn{t}}
 	as.waits = append(as.waits, w)
-	as.runner.host.Rounds.addAsking(1)
 	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
 		as.sequences[s] = w
 	}
+	if !as.memory.admit(w, missing) {
+		return
+	}
+	t.Earlier = &call.EarlierRuns{Seed: t.Earlier.Seed, Answers: t.Earlier.Answers.With(missing)}
+	w.asking = true
+	as.runner.host.Rounds.addAsking(1)
 	var trace *messages.TraceContext
 	if t.req.Span != nil {
 		trace = t.req.Span.Phase("ask").Context()
@@ -86,18 +97,13 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 
 func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext) {
 	env := w.asks.env
-	if !hasRoomForAsks(env) {
-		w.take(q, noRoomForAsks())
+	if t.askUsage.timedOut || !w.keeps(sizeOfAsk(q)) {
+		w.endQuery(q, noRoomForAsks())
 		return
-	}
-	w.asks.ledger.addAskBytes(t.req, askOverhead+len(q.Payload))
-	timeout := askTimeMax
-	if left, limited := t.waitLeft(env); limited {
-		timeout = min(timeout, max(left, time.Millisecond))
 	}
 	c := &messages.Call{
 		Kind: q.Kind, Key: q.Key, Method: q.Method, Payload: q.Payload, Query: true, Cause: askedCause,
-		TimeoutMs: uint32(timeout.Milliseconds()), Trace: trace,
+		TimeoutMs: uint32(t.askTime(env).Milliseconds()), Trace: trace,
 	}
 	if env.Planted("ask-stale") {
 		c.MaxLagMs, c.Cause = 60_000, nil
@@ -105,25 +111,54 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 	env.Cfg.Submit(c, func(reply *messages.Reply) { w.take(q, reply) })
 }
 
-// hasRoomForAsks leaves half of the memory of requests to those that ask nothing.
-func hasRoomForAsks(env *shared.Env) bool { return env.LargeRequests.Load() <= requestBytesMax(env)/2 }
-
-func noRoomForAsks() *messages.Reply {
-	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the node has no memory for more asks (--memory); retry later"}
+// askTime limits the turn's next wait.
+func (t *turn) askTime(env *shared.Env) time.Duration {
+	if left, limited := t.waitLeft(env); limited {
+		return min(askTimeMax, max(left, time.Millisecond))
+	}
+	return askTimeMax
 }
 
-// take stores the end of a query. Any goroutine may call it. It keeps just enough of too many bytes for the turn to notice.
+// keeps reports whether there is memory for a request or an answer.
+func (w *askWait) keeps(bytes int) bool {
+	fits := w.asks.memory.use(w.turns[0], bytes, bytes < largeRequest)
+	w.overflowed = w.overflowed || !fits
+	return fits
+}
+
+// take takes the reply to a query. Any goroutine may call it.
 func (w *askWait) take(q *protocol.Ask, reply *messages.Reply) {
-	env := w.asks.env
-	if n := int64(len(reply.GetPayload())); n >= largeRequest && !hasRoomForAsks(env) {
-		reply = noRoomForAsks()
-	} else if w.bytes.Add(n)-n > actors.AskBytesMax {
-		w.bytes.Add(-n)
-		reply = noRoomForAsks()
+	if len(reply.GetPayload()) >= largeRequest {
+		w.asks.env.Post(&largeAnswer{w, q, reply})
+		return
 	}
+	w.smallBytes.Add(int64(len(reply.GetPayload())))
+	w.endQuery(q, reply)
+}
+
+// largeAnswer brings an answer to the loop, which counts it at once: the other queries of its wait may take seconds.
+type largeAnswer struct {
+	wait  *askWait
+	ask   *protocol.Ask
+	reply *messages.Reply
+}
+
+// Deliver implements Result. Above the limit of a turn, it keeps just enough for the turn to notice.
+func (a *largeAnswer) Deliver() {
+	w := a.wait
+	bytes := len(a.reply.GetPayload())
+	if w.asks.runner.closed || w.largeBytes > actors.AskBytesMax || !w.keeps(bytes) {
+		w.endQuery(a.ask, noRoomForAsks())
+		return
+	}
+	w.largeBytes += bytes
+	w.endQuery(a.ask, a.reply)
+}
+
+func (w *askWait) endQuery(q *protocol.Ask, reply *messages.Reply) {
 	q.Reply = reply
 	if w.open.Add(-1) == 0 {
-		env.Post(w)
+		w.asks.env.Post(w)
 	}
 }
 
@@ -138,11 +173,12 @@ func (w *askWait) Deliver() {
 	as.advance()
 }
 
-// advance queues the turns that have their answers. They wait during a backup's pause, a transfer and a split.
+// advance queues the turns that have their answers or their memory. They wait during a backup's pause, a transfer and a split.
 func (as *asks) advance() {
-	if len(as.ready) == 0 || !as.runner.mode.Allows(shared.ActivityBackground) {
+	if len(as.waits) == 0 || !as.runner.mode.Allows(shared.ActivityBackground) {
 		return
 	}
+	as.ready = append(as.ready, as.memory.takeReady()...)
 	for _, w := range as.ready {
 		as.resume(w)
 	}
@@ -154,8 +190,13 @@ func (as *asks) resume(w *askWait) {
 	rn := as.runner
 	turns, t := w.turns, w.turns[0]
 	w.turns = nil
-	rn.host.Rounds.addAsking(-1)
-	as.ledger.addAskBytes(t.req, int(w.bytes.Load()))
+	if w.asking {
+		rn.host.Rounds.addAsking(-1)
+		as.memory.use(t, int(w.smallBytes.Load()), true)
+	}
+	if w.overflowed {
+		as.memory.restart(t)
+	}
 	a := rn.active.get(t.pt, t.actor(), w.behavior)
 	if s, ordered := t.sequence(); ordered {
 		delete(as.sequences, s)
@@ -181,6 +222,7 @@ func (as *asks) divert(a *activation) {
 }
 
 func (as *asks) ticked() {
+	as.ready = append(as.ready, as.memory.takeOverdue()...)
 	as.advance()
 	as.waits = slices.DeleteFunc(as.waits, func(w *askWait) bool { return w.turns == nil })
 }

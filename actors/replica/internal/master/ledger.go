@@ -23,6 +23,8 @@ type ledger struct {
 	// once the term has ended, and that part is returned.
 	pending, large int
 	ended          bool
+	// askBytes is their part of shared.Totals.Asks.
+	askBytes int
 	// parts is indexed by offset. It includes partitions that were split off in this term.
 	parts []part
 }
@@ -57,6 +59,7 @@ type turn struct {
 	waitsSince int64
 	// deadline is the result of deadlineOf.
 	deadline int64
+	askUsage askUsage
 	transactionPart
 }
 
@@ -83,15 +86,26 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
-	l.addLarge(-largeBytes(req) - req.AskBytes)
-	req.AskBytes = 0
+	l.addLarge(-largeBytes(req))
+	if req.AskBytes > 0 {
+		l.setAskBytes(req, 0)
+	}
 	*l.counterOf(req)--
 }
 
-// addAskBytes counts more memory for a pending request.
-func (l *ledger) addAskBytes(req *call.Request, bytes int) {
-	req.AskBytes += bytes
-	l.addLarge(bytes)
+// setAskBytes changes the memory that a pending request has reserved for its asks.
+func (l *ledger) setAskBytes(req *call.Request, bytes int) {
+	change := bytes - req.AskBytes
+	req.AskBytes = bytes
+	if l.ended {
+		return
+	}
+	l.addLarge(change)
+	l.askBytes += change
+	l.env.Asks.Add(change)
+	if change <= -smallAsks {
+		l.env.Wake() // turns may wait for it
+	}
 }
 
 // addLarge changes the size of the large pending requests.
@@ -105,6 +119,8 @@ func (l *ledger) addLarge(bytes int) {
 // end returns the ledger's part of the node's total. After a panic, some requests are never finished.
 func (l *ledger) end() {
 	l.addLarge(-l.large)
+	l.env.Asks.Add(-l.askBytes)
+	l.askBytes = 0
 	l.ended = true
 }
 

@@ -360,6 +360,9 @@ func (rn *runner) takeResult(run *turnRun, i int) {
 	if done.Err != nil && rn.runsAgain(run, i) {
 		return
 	}
+	if t.Earlier != nil {
+		rn.asks.memory.ended(t)
+	}
 	rn.recordResult(run.act, t, done)
 	if !t.Query() && done.Err == nil && rn.env.Planted("turns-repeated") {
 		rn.recorder.record(run.act, t, &done.Effects, &messages.Reply{})

@@ -73,7 +73,7 @@ func (m *Master) speculate() {
 	}
 	s.crowds = &crowds{env: env, ledger: ledger, runner: s.runner}
 	s.runner.transactions, s.runner.crowds = s.transactions, s.crowds
-	s.asks = &asks{env: env, ledger: ledger, runner: s.runner, sequences: map[sequence]*askWait{}}
+	s.asks = newAsks(env, ledger, s.runner)
 	s.verdicts = &verdicts{
 		env: env, failing: s.failing, runner: s.runner, since: env.Tick, actors: map[actors.ActorID]*evidence{},
 	}

@@ -54,8 +54,8 @@ type Totals struct {
 	KeptFailures Total
 	// WaitingTasks is the memory of the masters' queued tasks. Prepared is that of the actors that transactions lock.
 	WaitingTasks, Prepared Total
-	// LargeRequests is the size of the large requests that are pending at masters.
-	LargeRequests Total
+	// LargeRequests is the size of the large requests that are pending at masters. Asks is the part that their asks have reserved.
+	LargeRequests, Asks Total
 	// LongPolls and LiveBytes are the long polls and the memory of the live queries at masters.
 	LongPolls, LiveBytes Total
 	// Archive is the log that the replicas keep for the archive.
