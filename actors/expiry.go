@@ -14,7 +14,7 @@ const expiryMin, expiryMax = time.Second, 100 * 365 * 24 * time.Hour
 
 // ExpireAfter deletes an actor that has handled no command for d, as [Tx.Delete] would. Every
 // successful or rejected command counts, whether a client, a send, a timer or a task caused it. Queries
-// don't. An actor with members stays; see [Presence].
+// don't. An actor with members stays; see [Presence]. So does one with a command that arrived in time, and still waits.
 //
 // The deletion is never early. It is late by up to a sixteenth of d, or an hour if that is less, which
 // saves most commands from writing a timer. d is between a second and a hundred years.

@@ -33,6 +33,7 @@ const (
 	StateLoading
 	ReadLock
 	Unreadable
+	TimelyWork
 	AskMemory
 	EffectMemory
 	// Count is the number of guards.
@@ -178,6 +179,12 @@ var table = [Count]rule{
 		reason:      "is refused because its actor's state is damaged, or of a newer version",
 		releasedBy:  "a repair, a deletion, or a newer program",
 		appliesTo:   turns &^ stateless,
+		overtakenBy: turns,
+	},
+	TimelyWork: {
+		reason:      "is refused if it is an expiry, and an earlier timer or a command that arrived in time has yet to run",
+		releasedBy:  "the end of that turn",
+		appliesTo:   Timer,
 		overtakenBy: turns,
 	},
 	AskMemory: {

@@ -31,12 +31,14 @@ type asks struct {
 	// ready has those whose queries have ended.
 	ready     []*askWait
 	sequences map[sequence]*askWait
-	memory    askMemory
+	// expiring has the waits of the actors that can expire.
+	expiring map[actors.ActorID][]*askWait
+	memory   askMemory
 }
 
 func newAsks(env *shared.Env, l *ledger, rn *runner) *asks {
 	return &asks{
-		env: env, ledger: l, runner: rn, sequences: map[sequence]*askWait{},
+		env: env, ledger: l, runner: rn, sequences: map[sequence]*askWait{}, expiring: map[actors.ActorID][]*askWait{},
 		memory: askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
 	}
 }
@@ -76,6 +78,9 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	}
 	w := &askWait{asks: as, behavior: a.Behavior, turns: []*turn{t}}
 	as.waits = append(as.waits, w)
+	if shared.Expires(a.Behavior) {
+		as.expiring[a.ID] = append(as.expiring[a.ID], w)
+	}
 	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
 		as.sequences[s] = w
 	}
@@ -224,7 +229,14 @@ func (as *asks) divert(a *activation) {
 func (as *asks) ticked() {
 	as.ready = append(as.ready, as.memory.takeOverdue()...)
 	as.advance()
-	as.waits = slices.DeleteFunc(as.waits, func(w *askWait) bool { return w.turns == nil })
+	ended := func(w *askWait) bool { return w.turns == nil }
+	as.waits = slices.DeleteFunc(as.waits, ended)
+	for id, waits := range as.expiring {
+		as.expiring[id] = slices.DeleteFunc(waits, ended)
+		if len(as.expiring[id]) == 0 {
+			delete(as.expiring, id)
+		}
+	}
 }
 
 // waiting yields the turns that wait.

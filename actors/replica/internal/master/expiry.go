@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -24,13 +25,42 @@ func (rn *runner) expireFirst(a *activation, run *turnRun) {
 		return
 	}
 	for i, due := range rn.env.OverdueExpiry(a.Behavior, a.timers, run.Now.UnixNano()) {
+		if rn.hasTimelyCommand(run, due) {
+			return
+		}
 		// If this turn fails, the queue of timers retries and reports it.
 		t := rn.ledger.startFiring(a.pt.Number, a.ID, &messages.Fired{Name: protocol.ExpiryTimer, Due: due}, func(*messages.Reply) {})
 		run.requests = slices.Insert(run.requests, i, t)
 	}
 }
 
-// hasExpired reports whether an active actor's next batch starts with its deletion.
+// noteArrival notes the time of a turn that will restart its actor's period. A timer has its due time instead.
+func (rn *runner) noteArrival(a *activation, t *turn) {
+	if shared.Expires(a.Behavior) && t.arrived == 0 && t.Fired == nil && t.NeedsState() && !t.Method.Query {
+		t.arrived = rn.clock.Now()
+	}
+}
+
+// holdsExpiry reports whether the turn of an expiry must wait for earlier work.
+func (rn *runner) holdsExpiry(run *turnRun, t *turn, due int64) bool {
+	return t.subjectTo(guard.TimelyWork) && (shared.PrecedeExpiry(run.act.timers, due) || rn.hasTimelyCommand(run, due))
+}
+
+// hasTimelyCommand reports whether a command that arrived before an expiry has yet to run. It may have waited for answers,
+// a lock, a slow turn or a gate. Later commands don't count, so they can't put off the expiry without succeeding.
+func (rn *runner) hasTimelyCommand(run *turnRun, due int64) bool {
+	a := run.act
+	among := func(list []*turn) bool {
+		return slices.ContainsFunc(list, func(t *turn) bool { return t.arrived != 0 && t.arrived < due })
+	}
+	if a.crowd.waits() && slices.ContainsFunc(rn.crowds.visits, func(v *visit) bool { return v.act == a && among(v.turns) }) {
+		return true
+	}
+	asking := slices.ContainsFunc(rn.asks.expiring[a.ID], func(w *askWait) bool { return among(w.turns) })
+	return asking || among(run.requests) || among(a.queue)
+}
+
+// hasExpired reports whether an active actor's next batch may start with its deletion.
 func (rn *runner) hasExpired(a *activation) bool {
 	return shared.Expires(a.Behavior) && rn.env.OverdueExpiry(a.Behavior, a.timers, rn.clock.Now()) != nil
 }

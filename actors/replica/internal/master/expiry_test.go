@@ -225,3 +225,49 @@ func TestRejectedTransactionRestartsExpiry(t *testing.T) {
 		}
 	}
 }
+
+func TestActorOutlivesTheAskOfATimelyCommand(t *testing.T) {
+	for name, meanwhile := range map[string]func(f *fixture){
+		"nothing": func(*fixture) {},
+		"timer":   func(f *fixture) { f.ticks(5) },
+		"query":   func(f *fixture) { f.call(getOf("x")) },
+		"read":    func(f *fixture) { f.call(readOf("x")) },
+	} {
+		for _, answered := range []bool{true, false} {
+			f := newJobFixture(t, func(tx counterTx, _ int64) {
+				get.Ask(tx, "y", nil).Get()
+				tx.State.Value++
+			}, actors.ExpireAfter(time.Second))
+			f.call(command("x", "Add", 5, 0))
+			f.call(command("x", "Job", 0, 0))
+			f.now += int64(2 * time.Second)
+			meanwhile(f)
+			want := int64(6)
+			if answered {
+				f.deliverAll()
+			} else {
+				want = 0
+				f.inNetwork[0].Done(&messages.Reply{Code: actors.CodeUnavailable})
+				f.passes()
+			}
+			if got := f.call(getOf("x")).value(); got != want {
+				t.Errorf("%s, answered %t: got %d, want %d", name, answered, got, want)
+			}
+		}
+	}
+}
+
+func TestActorOutlivesTheQueueOfATimelyCommand(t *testing.T) {
+	f, _ := newExpiryFixture(t)
+	f.send(getOf("x"))
+	timely := f.send(command("x", "Add", 1, 0))
+	f.now += int64(time.Hour)
+	f.passes()
+	if timely.value() != 10 {
+		t.Errorf("behind a slow query, the command found %d, want 10", timely.value())
+	}
+}
+
+func (c guardCell) timelyWork() bool {
+	return c.runner.holdsExpiry(&turnRun{act: c.act, requests: []*turn{{arrived: 1}}}, c.turn, 2)
+}

@@ -46,6 +46,7 @@ var guardCells = [guard.Count]struct {
 	guard.StateLoading:     {". xxx xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.stateLoading},
 	guard.ReadLock:         {". ... xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.readLock},
 	guard.Unreadable:       {". xxx x...x x xx.xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.unreadable},
+	guard.TimelyWork:       {". ... ..... . ..... x... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.timelyWork},
 	guard.AskMemory:        {". ... x.... . xx... x... x", ". xxx xxxxx x xxxxx xxxx x", guardCell.askMemory},
 	guard.EffectMemory:     {". ... xxxx. x xxx.. xx.x x", ". xxx xxxxx x xxxxx xxxx x", guardCell.effectMemory},
 }

@@ -59,6 +59,8 @@ type turn struct {
 	waitsSince int64
 	// deadline is the result of deadlineOf.
 	deadline int64
+	// arrived is the partition's time at which the turn reached an actor that can expire; 0 unless it postpones the expiry.
+	arrived  int64
 	askUsage askUsage
 	transactionPart
 }

@@ -84,6 +84,7 @@ func (run *turnRun) Deliver() {
 // enqueue queues a turn at its actor, which it activates if necessary.
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
+	rn.noteArrival(a, t)
 	if rn.replacesRecalled(a, t) || rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
 	}
@@ -249,8 +250,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 			return true
 		}
-		if protocol.IsExpiry(change) && !t.Fired.GetGiveUp() && shared.PrecedeExpiry(a.timers, timer.GetDue()) {
-			// The earlier timer may wait for another attempt, or at a gate.
+		if protocol.IsExpiry(change) && rn.holdsExpiry(run, t, timer.GetDue()) {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs})
 			return true
 		}
