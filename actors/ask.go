@@ -143,7 +143,7 @@ func noAnswer(q *protocol.Ask, why string) *Error {
 
 // waitForAnswers ends the handler, so that the host gets the missing answers.
 func (t *turn) waitForAnswers() {
-	missing := &protocol.UnansweredError{}
+	missing := &protocol.UnansweredError{Contended: t.asksAreContended()}
 	for _, q := range t.effects.asks {
 		if q.Reply == nil {
 			missing.Asks = append(missing.Asks, q)
@@ -151,9 +151,20 @@ func (t *turn) waitForAnswers() {
 	}
 	if q := missing.Asks[0]; t.activation.answers.Waits >= AskWaitsMax {
 		t.fail("ask of %s.%s: the turn has already waited %d times; make all asks before the first Get, "+
-			"and keep tx.Now and quickly changing state out of their requests", q.Kind, q.Method, AskWaitsMax)
+			"and keep tx.Now, and state that atomic sends change, out of their requests", q.Kind, q.Method, AskWaitsMax)
 	}
 	t.waitFor(missing)
+}
+
+// contendedAfter is the number of waits before which changed asks count as bad luck.
+const contendedAfter = 2
+
+// asksAreContended reports whether the turn has waited repeatedly, and has an answer that it no longer asks for.
+func (t *turn) asksAreContended() bool {
+	earlier := t.activation.answers
+	return earlier.Waits >= contendedAfter && slices.ContainsFunc(earlier.Asks, func(q *protocol.Ask) bool {
+		return !q.ForRoom() && !slices.Contains(t.effects.asks, q)
+	})
 }
 
 func (t *turn) waitFor(missing *protocol.UnansweredError) {

@@ -40,7 +40,11 @@ func (a Answers) With(asks []*Ask) Answers {
 
 // UnansweredError is the cause of the error of a handler that needs answers. Its host gets them, and runs the handler
 // again with the same seed.
-type UnansweredError struct{ Asks []*Ask }
+type UnansweredError struct {
+	Asks []*Ask
+	// Contended is set if the asks keep changing between the runs, as when other turns change the state that they depend on.
+	Contended bool
+}
 
 func (*UnansweredError) Error() string { return "the turn waits for the answers of other actors" }
 
@@ -50,4 +54,10 @@ func Unanswered(err error) []*Ask {
 		return e.Asks
 	}
 	return nil
+}
+
+// ContendedAsks reports whether err has an [UnansweredError] that is contended.
+func ContendedAsks(err error) bool {
+	e, ok := errors.AsType[*UnansweredError](err)
+	return ok && e.Contended
 }

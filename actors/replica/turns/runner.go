@@ -119,7 +119,7 @@ func (r *Runner) Run(b *Batch) {
 
 // holdsOthers reports whether a turn waits for answers, and later turns may have to stay behind it.
 func (t *Turn) holdsOthers() bool {
-	return (t.Delivery != nil || t.Fired != nil) && protocol.Unanswered(t.Err) != nil
+	return ((t.Delivery != nil || t.Fired != nil) && protocol.Unanswered(t.Err) != nil) || protocol.ContendedAsks(t.Err)
 }
 
 // runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to the first

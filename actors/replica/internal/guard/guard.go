@@ -27,6 +27,7 @@ const (
 	Busy
 	Transaction
 	AskOrder
+	ContendedAsks
 	Backoff
 	Crowd
 	TaskLoading
@@ -144,6 +145,12 @@ var table = [Count]rule{
 		releasedBy:  "asks.resume",
 		appliesTo:   sends | timers,
 		overtakenBy: turns&^(sends|timers) | Departure | UpkeepTimer,
+	},
+	ContendedAsks: {
+		reason:      "waits behind a turn whose asks keep changing with the state",
+		releasedBy:  "asks.resume",
+		appliesTo:   Command | Send | Timer | TaskStep,
+		overtakenBy: turns &^ (Command | Send | Timer | TaskStep), // as far as AskOrder allows
 	},
 	Backoff: {
 		reason:      "is refused after its actor's panics or timeouts, unless a watcher sent it or an operator discards it",

@@ -18,8 +18,8 @@ import (
 // queue until its queries have ended, and then runs again with the same seed.
 //
 // Suspending the handler instead would keep its actor busy, and two actors that ask each other would deadlock. Here a waiting
-// turn holds up only the later turns of its sequence. Queries and atomic sends are in no sequence, and can't ask. So no wait is
-// part of a cycle.
+// turn holds up only the later turns of its sequence or, if its asks keep changing, its actor's commands. Queries and atomic sends
+// never wait behind it, and can't ask. So no wait is part of a cycle.
 //
 // The log knows nothing of a wait. The request counts as running in its session, and starts over after a failover.
 type asks struct {
@@ -31,6 +31,8 @@ type asks struct {
 	// ready has those whose queries have ended.
 	ready     []*askWait
 	sequences map[sequence]*askWait
+	// contended has the waits of holdCommands.
+	contended map[actors.ActorID]*askWait
 	// expiring has the waits of the actors that can expire.
 	expiring map[actors.ActorID][]*askWait
 	memory   askMemory
@@ -39,7 +41,8 @@ type asks struct {
 func newAsks(env *shared.Env, l *ledger, rn *runner) *asks {
 	return &asks{
 		env: env, ledger: l, runner: rn, sequences: map[sequence]*askWait{}, expiring: map[actors.ActorID][]*askWait{},
-		memory: askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
+		contended: map[actors.ActorID]*askWait{},
+		memory:    askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
 	}
 }
 
@@ -53,7 +56,7 @@ type sequence struct {
 type askWait struct {
 	asks     *asks
 	behavior *actors.Behavior
-	// turns starts with that turn, which the later ones of its sequence follow. It is nil after the wait.
+	// turns starts with that turn, which those that it holds up follow. It is nil after the wait.
 	turns []*turn
 	// open counts the queries that have not ended, and smallBytes the memory of the small answers. Any goroutine changes them.
 	open, smallBytes atomic.Int64
@@ -72,7 +75,7 @@ func (t *turn) sequence() (sequence, bool) {
 }
 
 // wait sets a turn aside, and starts its queries. seed is that of its handler's run.
-func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint64) {
+func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint64) *askWait {
 	if t.Earlier == nil {
 		t.Earlier = &call.EarlierRuns{Seed: seed}
 	}
@@ -85,7 +88,7 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 		as.sequences[s] = w
 	}
 	if !as.memory.admit(w, missing) {
-		return
+		return w
 	}
 	t.Earlier = &call.EarlierRuns{Seed: t.Earlier.Seed, Answers: t.Earlier.Answers.With(missing)}
 	w.asking = true
@@ -97,6 +100,15 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	w.open.Store(int64(len(missing)))
 	for _, q := range missing {
 		w.submit(t, q, trace)
+	}
+	return w
+}
+
+// holdCommands keeps the commands of an actor behind a wait. Otherwise they would change the state again, and with it the asks.
+func (as *asks) holdCommands(a *activation, w *askWait) {
+	// A send that returns from its gate would get behind its successors.
+	if as.contended[a.ID] == nil && !a.crowd.waits() {
+		as.contended[a.ID] = w
 	}
 }
 
@@ -203,8 +215,16 @@ func (as *asks) resume(w *askWait) {
 		as.memory.restart(t)
 	}
 	a := rn.active.get(t.pt, t.actor(), w.behavior)
-	if s, ordered := t.sequence(); ordered {
-		delete(as.sequences, s)
+	for _, held := range turns {
+		if s, ordered := held.sequence(); ordered {
+			delete(as.sequences, s)
+		}
+	}
+	contended := as.contended[a.ID] == w
+	if contended {
+		delete(as.contended, a.ID)
+	}
+	if _, ordered := t.sequence(); ordered || contended {
 		a.requeue(turns) // later turns of the sequence may have arrived
 	} else {
 		a.queue = append(a.queue, t)
@@ -212,18 +232,33 @@ func (as *asks) resume(w *askWait) {
 	rn.start(a)
 }
 
-// divert moves the turns whose sequences wait out of the queue of an actor that is about to run.
+// divert moves the turns that a wait holds up out of the queue of an actor that is about to run.
 func (as *asks) divert(a *activation) {
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		s, ordered := t.sequence()
-		w := as.sequences[s]
-		if !ordered || w == nil {
+		w := as.waitAhead(t)
+		if w == nil {
 			return false
 		}
 		as.env.Reached("a turn stayed behind one that asked")
 		w.turns = append(w.turns, t)
 		return true
 	})
+}
+
+// waitAhead returns the wait that a turn must stay behind, or nil. The rest of its sequence then stays there too.
+func (as *asks) waitAhead(t *turn) *askWait {
+	s, ordered := t.sequence()
+	if w := as.sequences[s]; ordered && w != nil {
+		return w
+	}
+	w := as.contended[t.actor()]
+	if w == nil || !t.subjectTo(guard.ContendedAsks) {
+		return nil
+	}
+	if ordered {
+		as.sequences[s] = w
+	}
+	return w
 }
 
 func (as *asks) ticked() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/topic"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
@@ -173,4 +174,35 @@ func (c guardCell) askMemory() bool {
 	c.env.Asks.Add(requestBytesMax(c.env))
 	c.asks.wait(c.act, c.turn, someAsk(), 0)
 	return len(c.inNetwork) == 0
+}
+
+func (c guardCell) contendedAsks() bool {
+	c.asks.holdCommands(c.act, c.asks.wait(c.act, c.turnOf(guard.Command), someAsk(), 0))
+	return c.removes(c.asks.divert)
+}
+
+func TestConcurrentTurnsAskAboutTheirNextNumber(t *testing.T) {
+	const count, each = 30, 3
+	handled := map[string]int64{}
+	f := newJobFixture(t, func(tx counterTx, n int64) {
+		if tx.Actor().Key != "shop" {
+			for i := range int64(each) {
+				runJob.Send(tx, "shop", &counterpb.AddRequest{Delta: i})
+			}
+			return
+		}
+		tx.State.Value++
+		pad.Ask(tx, "shop", wrapperspb.Int64(tx.State.Value)).Get()
+		if from := tx.From().Key; from != "" && handled[from] != n {
+			t.Errorf("send %d of %s ran after %d others", n, from, handled[from])
+		}
+		handled[tx.From().Key]++
+	})
+	var calls []*pending
+	for i := range count {
+		calls = append(calls, f.call(command("shop", "Job", 0, 0)), f.call(command(strconv.Itoa(i), "Job", 0, 0)))
+	}
+	f.deliverFor(2)
+	wantSuccess(t, calls...)
+	f.wantValues(t, map[string]int64{"shop": count + count*each})
 }

@@ -40,6 +40,7 @@ var guardCells = [guard.Count]struct {
 	guard.Busy:             {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.busy},
 	guard.Transaction:      {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... x ..... .... .", guardCell.transaction},
 	guard.AskOrder:         {". ... ..... . xxxxx xxxx .", ". xxx xxxxx x .x... .x.. x", guardCell.askOrder},
+	guard.ContendedAsks:    {". ... x.... . x.... x... x", ". xxx .xxxx x .xxxx .xxx .", guardCell.contendedAsks},
 	guard.Backoff:          {". xxx x...x x x..xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.backoff},
 	guard.Crowd:            {". xxx xxxxx . xxxxx xxxx x", ". xxx xxxxx x ..... xxxx x", guardCell.crowd},
 	guard.TaskLoading:      {". ... xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.taskLoading},

@@ -116,7 +116,7 @@ func (rn *runner) start(a *activation) {
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
 		return
 	}
-	if len(rn.asks.sequences) > 0 {
+	if len(rn.asks.sequences)+len(rn.asks.contended) > 0 {
 		rn.asks.divert(a)
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
@@ -373,7 +373,10 @@ func (rn *runner) takeResult(run *turnRun, i int) {
 func (rn *runner) runsAgain(run *turnRun, i int) bool {
 	a, t, err := run.act, run.requests[i], run.Turns[i].Err
 	if missing := protocol.Unanswered(err); missing != nil {
-		rn.asks.wait(a, t, missing, run.Seed+uint64(i))
+		w := rn.asks.wait(a, t, missing, run.Seed+uint64(i))
+		if protocol.ContendedAsks(err) {
+			rn.asks.holdCommands(a, w)
+		}
 		return true
 	}
 	if t.req.Call.GetDelete() && !t.DespiteDamage && rn.env.Unrepaired(err) {
