@@ -246,7 +246,8 @@ type Config struct {
 	// Release names the application's release in the status, metrics and histories: up to 64 letters, digits and
 	// characters of ._+-/:@. Default: the program's tag or commit, or a checksum of its file.
 	Release string
-	// Logger is the logger for the node's events. Default: slog.Default.
+	// Logger is the logger for the node's events. If it blocks, the node queues 4 MiB of lines, and drops further ones.
+	// Default: slog.Default.
 	Logger *slog.Logger
 	// AllowChaos lets every client inject faults into this node's links, disk and clock; see
 	// InjectedFaults. For clusters without valuable data. Default off.

@@ -37,6 +37,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
 	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/internal/logqueue"
 	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
@@ -52,6 +53,9 @@ type parts struct {
 	faults  *faults.Injector
 	trust   *trust.TLS
 	memory  *memory.Governor
+
+	logQueue          *logqueue.Queue
+	stopCatchingPipes func()
 
 	record  *record.Writer // nil outside chaos runs
 	store   nodeStore
@@ -121,9 +125,11 @@ type opening struct {
 func newParts(cfg Config) *parts {
 	plan := cfg.memoryRequest().Plan()
 	cfg.sizeParts(&plan)
+	logger, logQueue := logqueue.Protect(cfg.Logger)
 	return &parts{
+		logQueue: logQueue, stopCatchingPipes: logqueue.CatchBrokenPipes(),
 		memory: &memory.Governor{Plan: plan},
-		cfg:    cfg, logger: cfg.Logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
+		cfg:    cfg, logger: logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
 		faults: faults.New(faults.Config{Allow: cfg.AllowChaos, ClockOffset: cfg.DebugClockOffset, ClockDrift: cfg.DebugClockDrift}),
 		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS},
 	}

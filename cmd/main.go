@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/logqueue"
 	"github.com/ringmaster/ringmaster/internal/memory"
 )
 
@@ -98,5 +99,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
 	ran, err := root.ExecuteContextC(ctx)
+	defer logqueue.Flush(app.Out)
+	defer logqueue.Flush(app.Err)
 	return app.report(ctx, ran, err)
 }

@@ -8,11 +8,15 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
+
+	"github.com/ringmaster/ringmaster/internal/logqueue"
 )
 
 // rejectionsMax limits the rejections that the audit log records per second. An attacker must
@@ -28,6 +32,9 @@ const (
 
 // textMax limits the values that clients choose.
 const textMax = 256
+
+// entryBytes is about the most memory that an entry takes.
+const entryBytes = 4 * textMax
 
 // Results in the audit log.
 const (
@@ -62,14 +69,16 @@ type Entry struct {
 type AuditLog struct {
 	name   string
 	logger *slog.Logger
+	// Entries pass through a queue, because the file may be a pipe, or on a disk that hangs.
+	queue *logqueue.Queue
+	file  atomic.Pointer[os.File]
+	// failing means that the last write failed. It belongs to the queue.
+	failing bool
 
-	mu   sync.Mutex
-	file *os.File
+	mu sync.Mutex
 	// second is when the current second began; rejected counts its rejections.
 	at                time.Time
 	rejected, omitted int
-	// failing means that the last write failed.
-	failing bool
 	// newest are the newest administrative actions, oldest first.
 	newest   []Entry
 	revision uint64
@@ -79,6 +88,7 @@ type AuditLog struct {
 // go to the logger.
 func OpenAuditLog(name string, logger *slog.Logger) (*AuditLog, error) {
 	a := &AuditLog{name: name, logger: logger}
+	a.queue = logqueue.New(a.reportDrops)
 	if err := a.Reopen(); err != nil || name == "" {
 		return a, err
 	}
@@ -147,30 +157,42 @@ func (a *AuditLog) Reopen() error {
 	if a == nil || a.name == "" {
 		return nil
 	}
-	file, err := os.OpenFile(a.name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	file, err := openForAppending(a.name)
 	if err != nil {
 		return fmt.Errorf("audit log: %w", err)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.file != nil {
-		_ = a.file.Close() // each entry was written already
+	if old := a.file.Swap(file); old != nil {
+		_ = old.Close() // it has no buffer
 	}
-	a.file = file
 	return nil
 }
 
-// Close closes the file.
+// openForAppending never waits for the reader of a named pipe. It becomes one itself, so that entries stay in the pipe
+// while the real reader is away.
+func openForAppending(name string) (*os.File, error) {
+	mode := os.O_WRONLY
+	path, _ := filepath.EvalSymlinks(name) // fails for /dev/stdout if that is a pipe without a name
+	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+		mode = os.O_RDWR
+	}
+	return os.OpenFile(name, mode|os.O_APPEND|os.O_CREATE, 0o600)
+}
+
+// Close waits up to two seconds for queued entries, and closes the file.
 func (a *AuditLog) Close() error {
+	if a == nil || a.file.Load() == nil {
+		return nil
+	}
+	a.queue.Flush()
+	return a.file.Load().Close()
+}
+
+// Dropped counts the entries that the file did not take, and those of them that it does not mention yet.
+func (a *AuditLog) Dropped() (total, unreported uint64) {
 	if a == nil {
-		return nil
+		return 0, 0
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.file == nil {
-		return nil
-	}
-	return a.file.Close()
+	return a.queue.Dropped()
 }
 
 // Record writes an entry. A failure goes to the node's log; the action has happened anyway.
@@ -203,21 +225,33 @@ func (a *AuditLog) Record(e Entry) {
 	case e.Result == ResultRejected:
 		a.logger.Warn("request rejected",
 			"identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "cause", e.Cause)
-	case a.file == nil:
+	case a.name == "":
 		a.logger.Info("administrative action",
 			"identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "result", e.Result)
 	}
-	if a.file == nil {
-		return
+	if a.name != "" {
+		a.queue.Add(entryBytes, func() error { return a.write(e) })
 	}
-	line, err := json.Marshal(e) // escapes line breaks
-	if err == nil {
-		_, err = a.file.Write(append(line, '\n'))
+}
+
+func (a *AuditLog) write(e Entry) error {
+	file := a.file.Load()
+	err := json.NewEncoder(file).Encode(e) // escapes line breaks
+	if err != nil && file != a.file.Load() {
+		return a.write(e) // Reopen has replaced the file
 	}
 	if err != nil && !a.failing {
 		a.logger.Error("cannot write the audit log", "file", a.name, "error", err)
 	}
 	a.failing = err != nil
+	return err
+}
+
+func (a *AuditLog) reportDrops(count uint64) error {
+	return a.write(Entry{
+		Time: time.Now().UTC(), Action: "write audit log", Result: ResultFailed,
+		Cause: fmt.Sprintf("the file was too slow or failed; dropped entries: %d", count),
+	})
 }
 
 // short cuts a text at the limit, between two characters. It returns a copy, because a short text can be part of a long URL.

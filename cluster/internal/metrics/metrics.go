@@ -55,6 +55,7 @@ func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		&partsCollector{cfg}, &ringCollector{cfg}, &certificateCollector{cfg}, &spaceCollector{cfg.Store}, newTasksCollector(cfg),
 		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg), &turnsCollector{cfg.Turns},
+		&logsCollector{cfg.Status},
 	}
 }
 

@@ -35,6 +35,7 @@ type Store interface {
 type Config struct {
 	// ActivityAlerts reports failing turns and slow calls.
 	ActivityAlerts func() []apitypes.Alert
+	Log, AuditLog  Log
 
 	Self    *messages.Member
 	Started time.Time
@@ -190,6 +191,8 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	status.Alerts = append(status.Alerts, r.cfg.ActivityAlerts()...)
+	status.Alerts = append(status.Alerts, logAlerts(status.Name, "log", r.cfg.Log)...)
+	status.Alerts = append(status.Alerts, logAlerts(status.Name, "audit log", r.cfg.AuditLog)...)
 	backup, backupAlerts := r.cfg.Backups()
 	status.Backup = backup
 	status.Alerts = append(status.Alerts, backupAlerts...)

@@ -18,6 +18,9 @@ import (
 
 // Run runs a node until the context ends.
 func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
+	cfg.Log.protect(t)
+	hangup, ignoreHangups := hangups()
+	defer ignoreHangups()
 	if err := cfg.join(ctx, t); err != nil {
 		return err
 	}
@@ -32,8 +35,6 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	}
 	memory.EnforceBudget(ctx, cfg.MemoryPlan())
 	memory.UseHugePages()
-	hangup, ignoreHangups := hangups()
-	defer ignoreHangups()
 	service := newSystemdService(cfg.Logger)
 	started := time.Now()
 	n, err := startNode(ctx, cfg.Config)

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/logqueue"
 )
 
 // Terminal holds the streams of a command and the settings that affect its output.
@@ -69,7 +70,7 @@ func (t *Terminal) colors(w io.Writer) bool {
 
 // IsTerminal reports whether a stream is a terminal.
 func IsTerminal(w any) bool {
-	f, ok := w.(*os.File)
+	f, ok := logqueue.Unwrap(w).(*os.File)
 	if !ok {
 		return false
 	}
