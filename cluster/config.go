@@ -306,8 +306,8 @@ func (c Config) WithDefaults() (Config, error) {
 	if c.Release == "" {
 		c.Release = machine.Release()
 	}
-	c.Works = cmp.Or(c.Works, 256)
-	c.Workers = cmp.Or(c.Workers, 1024)
+	c.Works = cmp.Or(c.Works, defaultWorks)
+	c.Workers = cmp.Or(c.Workers, defaultWorkers)
 	c.Loops = cmp.Or(c.Loops, defaultLoops(runtime.GOMAXPROCS(0)))
 	c.Partitions = cmp.Or(c.Partitions, DefaultPartitions)
 	c.Replicas = cmp.Or(c.Replicas, DefaultReplicas)

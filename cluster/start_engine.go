@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -33,6 +34,7 @@ func (p *parts) startEngine(o *opening) error {
 	for range p.self.GetLoops() {
 		loops = append(loops, loop.New())
 	}
+	p.fitThreads(machine.ThreadsMax())
 	p.workers = runner.NewWorkers(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
 	p.openActivity()

@@ -34,6 +34,8 @@ type connections struct {
 	// Each key of byConn has a waitingConnection in one of the lists, oldest first. fresh are those before their first request.
 	idle, fresh list.List
 	byConn      map[net.Conn]*list.Element
+	// shedding is set while the work of shedIdle is pending.
+	shedding bool
 }
 
 type waitingConnection struct {
@@ -85,6 +87,25 @@ func (s *connections) stateChanged(conn net.Conn, state http.ConnState) {
 	default:
 		s.Remove(conn)
 	}
+}
+
+// shedIdle frees descriptors: it ends the older half of the idle connections beyond keep. It waits first, because the
+// connections of a burst are about to be used again.
+func (s *connections) shedIdle(keep int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.shedding {
+		return
+	}
+	s.shedding = true
+	time.AfterFunc(s.grace, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.shedding = false
+		for range (s.idle.Len() - keep) / 2 {
+			s.evict(oldestOf(&s.idle))
+		}
+	})
 }
 
 // awaitRoom waits until another new connection fits, at most for the grace period.
@@ -142,6 +163,7 @@ func oldestOf(l *list.List) *waitingConnection {
 type pacedListener struct {
 	net.Listener
 	connections *connections
+	spare       *spareConnections
 }
 
 // Accept implements net.Listener. It accepts first, so that no connection is closed unless another needs its room.
@@ -149,6 +171,9 @@ func (l pacedListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
 		l.connections.awaitRoom()
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		conn = l.spare.admit(tcp)
 	}
 	return conn, err
 }

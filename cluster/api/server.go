@@ -33,6 +33,7 @@ type Server struct {
 	h2   *h2.Server
 	// A request passes these in turn.
 	connections *connections
+	spare       *spareConnections
 	incomplete  *dispatch.Evictor
 	origins     *crossOrigin
 	router      *router
@@ -89,11 +90,12 @@ func New(cfg Config) (*Server, error) {
 			endpoints: endpoints, rpcErrors: rpcErrors,
 		},
 	}
+	s.spare = newSpareConnections(life, &cfg, s.connections, p.spareTotal)
 	s.wire(life, p)
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
-		ConnContext:       streams.ConnContext,
+		ConnContext:       connContext,
 		ConnState:         s.connections.stateChanged,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
@@ -112,7 +114,7 @@ func New(cfg Config) (*Server, error) {
 // Serve accepts connections until Shutdown or Close, and then returns nil.
 func (s *Server) Serve(l net.Listener) error {
 	s.access.ServesAt(l.Addr())
-	l = pacedListener{l, s.connections}
+	l = pacedListener{l, s.connections, s.spare}
 	var err error
 	if s.cfg.TLS != nil {
 		err = s.http.ServeTLS(l, "", "")
@@ -187,6 +189,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		out.grpc.ResponseWriter, w = w, &out.grpc
 		defer out.grpc.finish()
 	}
+	noRoom := endSpare(w, r)
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
 	}
@@ -202,6 +205,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		source := &eventSourceWriter{ResponseWriter: w}
 		defer source.finish()
 		w = source
+	}
+	if noRoom != nil {
+		noRoom.Write(w)
+		return
 	}
 	if s.cfg.Pages != nil && s.router.isPage(r) {
 		s.cfg.Pages.ServeHTTP(w, r)

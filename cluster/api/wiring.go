@@ -52,6 +52,7 @@ type parts struct {
 	batches    *batch.Metrics
 	sockets    *sockets.Metrics
 	openLinks  prometheus.Gauge
+	spareTotal prometheus.Counter
 	rpcOptions []connect.HandlerOption
 }
 
@@ -69,6 +70,10 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 			Name: "ringmaster_client_links",
 			Help: "Go clients connected to this node.",
 		}),
+		spareTotal: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "ringmaster_connections_limited_total",
+			Help: "Client connections that were limited to one request, because the node was near its limit of open files.",
+		}),
 		rpcOptions: rpcOptions(cfg.Limits.BodyBytes, cfg.Logger),
 	}
 	openWatches := prometheus.NewGauge(prometheus.GaugeOpts{
@@ -81,7 +86,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors(), p.incomplete.RequestCollectors(),
 		p.sockets.Collectors(),
 	)
-	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, openWatches) {
+	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, p.spareTotal, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}

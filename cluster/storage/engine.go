@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -96,6 +97,7 @@ func newEngine(cfg Config, readOnly bool) *Engine {
 	if fs == nil {
 		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)
 	}
+	fs = &retryingFS{FS: fs, failure: &e.failure}
 	e.failure.fs, e.failure.dir, e.failure.log, e.failure.report = fs, cfg.Dir, cfg.Logger, cfg.OnFatal
 	e.parity = parity.New(fs, parityHost{e})
 	return e
@@ -194,6 +196,7 @@ func (e *Engine) options() *pebble.Options {
 		opts.TargetFileSizes[i] = min(2*opts.TargetFileSizes[i-1], largestTable)
 	}
 	opts.EnsureDefaults()
+	opts.MaxOpenFiles = min(opts.MaxOpenFiles, machine.DivideDescriptors().Tables)
 	return opts
 }
 

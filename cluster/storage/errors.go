@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // ErrClosed is the error of a write after the store was closed, or that was waiting when
@@ -89,6 +90,8 @@ func explain(fsys FS, dir, what string, err error) *Error {
 		e.Kind = DiskFull
 		e.What = fmt.Sprintf("the disk is full (%s): %s", freeSpace(fsys, dir), what)
 		e.Next = "free space on that file system, then restart the node; no acknowledged write is lost"
+	case machine.OutOfDescriptors(err):
+		e.Next = nextDescriptors + ", then restart the node; no acknowledged write is lost"
 	case pebble.IsCorruptionError(err), torn(err), errors.Is(err, pebble.ErrDBNotPristine): // the last: its format marker is missing
 		e.Kind = Corrupt
 		e.What = "the store is corrupt: " + what

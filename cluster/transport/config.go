@@ -14,6 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -150,7 +151,8 @@ type Config struct {
 	ElementsMax int
 	// PeersMax limits the known peers. Default: 1024.
 	PeersMax int
-	// ConnectionsMax limits accepted connections, including handshakes. Default: 4096.
+	// ConnectionsMax limits accepted connections, including handshakes. Default: 4096, or an eighth of 'ulimit -n' if
+	// that is less.
 	ConnectionsMax int
 }
 
@@ -186,7 +188,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.FrameBytes = cmp.Or(c.FrameBytes, frameBytes)
 	c.ElementsMax = cmp.Or(c.ElementsMax, elementsMax)
 	c.PeersMax = cmp.Or(c.PeersMax, 1024)
-	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, 4096)
+	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, min(4096, machine.DivideDescriptors().Peers))
 	if c.Lane == nil {
 		c.Lane = DefaultLane
 	}

@@ -2,7 +2,10 @@
 
 package machine
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // FileSystemOf describes the file system of a directory.
 func FileSystemOf(string) (FileSystem, error) { return FileSystem{}, ErrUnsupported }
@@ -12,6 +15,9 @@ func Created(string) (time.Time, error) { return time.Time{}, ErrUnsupported }
 
 // OpenFilesMax returns how many files and connections this process may open.
 func OpenFilesMax() (uint64, error) { return 0, ErrUnsupported }
+
+// ThreadsMax returns a number that no process reaches: only Linux shows the limit.
+func ThreadsMax() int { return math.MaxInt32 }
 
 // MemoryLimits returns the machine's memory, and the limit of this process's control group.
 func MemoryLimits() (total, limit uint64, err error) { return 0, 0, ErrUnsupported }

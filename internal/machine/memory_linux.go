@@ -29,7 +29,8 @@ func memoryLimits(root fs.FS) (total, limit uint64, err error) {
 	if total == 0 {
 		return 0, 0, errors.New("/proc/meminfo has no MemTotal")
 	}
-	for _, file := range groupFiles(root, []string{"memory.max", "memory.high"}, []string{"memory.limit_in_bytes", v1Statistics}) {
+	files := groupFiles(root, "memory", []string{"memory.max", "memory.high"}, []string{"memory.limit_in_bytes", v1Statistics})
+	for _, file := range files {
 		text, _ := fs.ReadFile(root, file) // most of them don't exist, or contain "max"
 		if n := limitIn(path.Base(file), string(text)); n > 0 && n < total && (limit == 0 || n < limit) {
 			limit = n
@@ -65,7 +66,7 @@ func CountMemoryKills() MemoryKills { return countMemoryKills(os.DirFS("/")) }
 func countMemoryKills(root fs.FS) (k MemoryKills) {
 	text, _ := fs.ReadFile(root, "proc/vmstat")
 	k.Machine, _ = numberIn(string(text), "oom_kill")
-	for _, file := range groupFiles(root, []string{"memory.events"}, []string{"memory.oom_control"}) {
+	for _, file := range groupFiles(root, "memory", []string{"memory.events"}, []string{"memory.oom_control"}) {
 		info, err := fs.Stat(root, file)
 		if err != nil {
 			continue
@@ -82,7 +83,7 @@ func countMemoryKills(root fs.FS) (k MemoryKills) {
 
 // groupFiles returns the paths of files in this process's control group and then its ancestors, for both versions of
 // control groups. They include those at the root of the mount, where a container sees its own group.
-func groupFiles(root fs.FS, v2Names, v1Names []string) []string {
+func groupFiles(root fs.FS, controller string, v2Names, v1Names []string) []string {
 	var files []string
 	add := func(mount, group string, names ...string) {
 		for group = path.Join("/", group); ; group = path.Dir(group) {
@@ -101,12 +102,12 @@ func groupFiles(root fs.FS, v2Names, v1Names []string) []string {
 		case len(f) < 3:
 		case f[1] == "":
 			v2 = f[2]
-		case slices.Contains(strings.Split(f[1], ","), "memory"):
+		case slices.Contains(strings.Split(f[1], ","), controller):
 			v1 = f[2]
 		}
 	}
 	add("sys/fs/cgroup", v2, v2Names...)
-	add("sys/fs/cgroup/memory", v1, v1Names...)
+	add("sys/fs/cgroup/"+controller, v1, v1Names...)
 	return files
 }
 

@@ -7,10 +7,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 const (
@@ -36,7 +37,7 @@ type Timeouts struct {
 // NewTransport returns a transport that uses the system's certificate authorities, and the environment's proxy.
 func NewTransport(t Timeouts) *http.Transport {
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: t.Connect}).DialContext, TLSHandshakeTimeout: t.Connect,
+		Proxy: http.ProxyFromEnvironment, DialContext: machine.DialOutsideReserve(t.Connect), TLSHandshakeTimeout: t.Connect,
 		ForceAttemptHTTP2: true, MaxIdleConnsPerHost: IdleConnectionsMax, IdleConnTimeout: t.Idle,
 		MaxResponseHeaderBytes: responseBytesMax, DisableCompression: true,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: t.Ping, PingTimeout: t.Ping},

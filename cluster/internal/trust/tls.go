@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // TLS holds the certificates of a node. The zero value is for a node without certificates.
@@ -96,14 +97,17 @@ func (t *TLS) Revoked(cert *x509.Certificate) bool { return t.Policy != nil && t
 // Transport returns a new transport for requests to other nodes. It rejects revoked nodes when it
 // connects.
 func (t *TLS) Transport() *http.Transport {
+	dial := (&net.Dialer{Control: machine.KeepReserve}).DialContext
 	// Without pings, requests would keep using a dead HTTP/2 connection.
 	others := &http.Transport{
+		DialContext:       dial,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second},
 	}
 	if t.Secure() {
 		others.DialTLSContext = t.dial
 	} else if t.Token != "" {
-		others.RegisterProtocol("http", asNode{&access.Transport{RoundTripper: &http.Transport{DisableKeepAlives: true}, Token: t.Token}})
+		plain := &http.Transport{DialContext: dial, DisableKeepAlives: true}
+		others.RegisterProtocol("http", asNode{&access.Transport{RoundTripper: plain, Token: t.Token}})
 	}
 	return others
 }
@@ -119,7 +123,7 @@ func (t *TLS) OneShotTransport() *http.Transport {
 func (t *TLS) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	current := t.CurrentAPI().Clone()
 	current.NextProtos = []string{"h2", "http/1.1"}
-	conn, err := (&tls.Dialer{Config: current}).DialContext(ctx, network, address)
+	conn, err := (&tls.Dialer{NetDialer: &net.Dialer{Control: machine.KeepReserve}, Config: current}).DialContext(ctx, network, address)
 	if secure, ok := conn.(*tls.Conn); ok && t.Revoked(secure.ConnectionState().PeerCertificates[0]) {
 		conn.Close()
 		return nil, &net.OpError{Op: "dial", Net: network, Addr: conn.RemoteAddr(), Err: transport.ErrCertificateRevoked}

@@ -19,7 +19,7 @@ var machineChecks = []check{
 
 // Limits of the checks of a machine.
 const (
-	// openFilesMin is enough for 1,000 table files of the store and 3,000 connections.
+	// openFilesMin is enough for the reserve of the store and 3,000 connections.
 	openFilesMin = 4096
 	// spaceMin is the free space below which the disk may fill up within minutes.
 	spaceMin = 1 << 30

@@ -1,6 +1,8 @@
 package noderun
 
 import (
+	"math"
+	"runtime/debug"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -46,4 +48,10 @@ func (s *Settings) completeLimits() {
 	if openFiles, err := machine.OpenFilesMax(); err == nil && s.APILimits.LiveQueries <= 0 {
 		s.APILimits.LiveQueries = min(liveQueriesFor(openFiles), s.MemoryPlan().LiveQueries)
 	}
+}
+
+// allowThreads raises Go's own limit of threads, so that all handlers and tasks may wait in system calls.
+func (s *Settings) allowThreads() {
+	before := debug.SetMaxThreads(math.MaxInt32)
+	debug.SetMaxThreads(max(before, before+s.Workers+s.Works))
 }

@@ -8,6 +8,8 @@ import (
 	"net/http/pprof"
 	"time"
 
+	"golang.org/x/net/netutil"
+
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
@@ -21,6 +23,9 @@ func profiles() http.Handler {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	return api.SameOriginOnly(mux)
 }
+
+// debugConnectionsMax keeps the debug listener from taking the node's descriptors. Further connections wait.
+const debugConnectionsMax = 16
 
 // serveDebug serves a handler until the context ends, with TLS unless secure is nil. Profiles
 // expose memory, so only loopback addresses are allowed.
@@ -37,7 +42,8 @@ func serveDebug(ctx context.Context, address string, handler http.Handler, secur
 	if err != nil {
 		return exit.Errorf(exit.Usage, "--debug-listen: %w", err)
 	}
-	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, TLSConfig: secure}
+	listener = netutil.LimitListener(listener, debugConnectionsMax)
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 5 * time.Second, TLSConfig: secure}
 	go func() {
 		if secure != nil {
 			_ = server.ServeTLS(listener, "", "")

@@ -35,6 +35,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	}
 	memory.EnforceBudget(ctx, cfg.MemoryPlan())
 	memory.UseHugePages()
+	cfg.allowThreads()
 	service := newSystemdService(cfg.Logger)
 	started := time.Now()
 	n, err := startNode(ctx, cfg.Config)

@@ -287,9 +287,9 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/net",
-		[]string{"cluster/api/internal/h2", "cluster/tracing"},
+		[]string{"cluster/api/internal/h2", "cluster/api/internal/httpio", "cluster/tracing", "cmd/internal/noderun"},
 		nil,
-		"parses the frames of HTTP/2, and checks headers",
+		"parses the frames of HTTP/2, checks headers, and limits a listener",
 	},
 	{
 		"go.uber.org/goleak",
