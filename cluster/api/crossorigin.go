@@ -55,6 +55,8 @@ type crossOrigin struct {
 	members func() []string
 	// hosts are names that are known to be the node's own, in lower case.
 	hosts []string
+	// refused records a refusal of serve.
+	refused func(r *http.Request, why string)
 }
 
 func newCrossOrigin(origins, hosts []string) (*crossOrigin, error) {
@@ -115,6 +117,7 @@ func (c *crossOrigin) serve(w http.ResponseWriter, r *http.Request) (answered bo
 	if !member && !slices.Contains(c.allowed, origin) {
 		why := c.refuses(r, preflight || changes(r))
 		if why != "" {
+			c.refused(r, why)
 			httpio.Forbidden(r, why).Write(w)
 		}
 		return why != ""

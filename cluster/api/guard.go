@@ -82,6 +82,7 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	}
 	defer g.callers.Limits.Return(c.Identity, auth.Requests, 1)
 	admitted(c.Identity)
+	c.Route = m.Route
 	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
 	action, target := actionOf(r, rule, on, c.Identity)
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, action, target, m.Handler)
@@ -188,6 +189,11 @@ func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on httpio.
 		name = on.Kind + "." + on.Method
 	}
 	g.audit(r, c.Name, route, name, access.ResultRejected, cause)
+}
+
+// recordForeignPage records a request that was refused for its origin, before its client was known.
+func (g *guard) recordForeignPage(r *http.Request, cause string) {
+	g.callers.RecordRejection(&auth.Caller{Identity: access.Nobody(), Address: r.RemoteAddr, Route: routeOf(r)}, "", "", cause)
 }
 
 // unauthenticated is the problem of every client without valid credentials. The cause is in

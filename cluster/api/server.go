@@ -90,6 +90,7 @@ func New(cfg Config) (*Server, error) {
 			endpoints: endpoints, rpcErrors: rpcErrors,
 		},
 	}
+	origins.refused = s.guard.recordForeignPage
 	s.spare = newSpareConnections(life, &cfg, s.connections, p.spareTotal)
 	s.wire(life, p)
 	s.http = &http.Server{

@@ -60,7 +60,7 @@ type parts struct {
 func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p := &parts{
 		names:      httpio.NewNames(cfg.Engine.Route),
-		callers:    auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits)},
+		callers:    auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits), Audit: cfg.Audit},
 		timeouts:   httpio.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:    dispatch.NewMetrics(),
 		batches:    batch.NewMetrics(),

@@ -69,6 +69,9 @@ type ticketView struct {
 func (ts *Tickets) Endpoints() httpio.Endpoints {
 	return httpio.Endpoints{"/v1/tickets": httpio.Post(func(w http.ResponseWriter, r *http.Request) {
 		view, p := ts.issue(w, r)
+		if p.IsForbidden() {
+			ts.Callers.RecordRejection(ts.Callers.Of(r.Context()), "", "", p.Message)
+		}
 		if p != nil {
 			p.Write(w)
 			return

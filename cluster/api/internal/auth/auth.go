@@ -19,8 +19,8 @@ import (
 type Caller struct {
 	*access.Identity
 	Credentials access.Credentials
-	// Address is for the audit log. It is empty without roles.
-	Address string
+	// Address and Route are for the audit log. They are empty without roles.
+	Address, Route string
 	// Needs are the permissions of the request that is being served.
 	Needs access.Permission
 	// Kind, Key and Method are what it concerns, as far as it names them.
@@ -40,6 +40,8 @@ type Callers struct {
 	Policy *access.Policy
 	// Limits are required with a Policy.
 	Limits *UserLimits
+	// Audit may be nil.
+	Audit *access.AuditLog
 }
 
 // Of returns the client of a request. Without roles, every client may do everything.
@@ -61,10 +63,30 @@ func (cs Callers) Permit(ctx context.Context, p access.Permission, id actors.Act
 		c.Kind, c.Key, c.Method = id.Kind, id.Key, method
 		return nil
 	}
-	return httpio.RPCError(ForbiddenReply(c.Identity, p, id, method))
+	return httpio.RPCError(cs.Forbid(c, p, id, method))
 }
 
-// ForbiddenReply is the reply to a client that lacks a permission.
+// Forbid records that a client lacks a permission, and returns the reply.
+func (cs Callers) Forbid(c *Caller, p access.Permission, id actors.ActorID, method string) *messages.Reply {
+	reply := ForbiddenReply(c.Identity, p, id, method)
+	cs.RecordRejection(c, id.Kind, method, reply.GetMessage())
+	return reply
+}
+
+// RecordRejection writes a rejection to the audit log, if the node has access rules. It is for the checks that the guard
+// can't make. The kind and the method may be empty.
+func (cs Callers) RecordRejection(c *Caller, kind, method, cause string) {
+	if cs.Policy == nil {
+		return
+	}
+	e := access.Entry{Identity: c.Name, Address: c.Address, Action: c.Route, Target: kind, Result: access.ResultRejected, Cause: cause}
+	if method != "" {
+		e.Target += "." + method
+	}
+	cs.Audit.Record(e)
+}
+
+// ForbiddenReply is the reply to a client that lacks a permission. Its caller records the rejection.
 func ForbiddenReply(i *access.Identity, p access.Permission, id actors.ActorID, method string) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf("%.80s needs %s", i.Name, i.LacksActor(p, id, method))}
 }

@@ -87,7 +87,7 @@ func (s *Server) validate(caller *access.Identity, in *batchpb.Call) (checked, *
 	}
 	id := (actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()})
 	if name := dispatch.MethodOf(c); !caller.AllowsActor(access.Call, id, name) {
-		return checked{}, s.problemOf(auth.ForbiddenReply(caller, access.Call, id, name))
+		return checked{call: c}, s.problemOf(auth.ForbiddenReply(caller, access.Call, id, name))
 	}
 	m, u := s.methodOf(c)
 	if u != nil {
@@ -110,6 +110,13 @@ func (s *Server) validate(caller *access.Identity, in *batchpb.Call) (checked, *
 		c.Trace = s.cfg.Dispatcher.TraceOf(http.Header{"Traceparent": {in.GetTraceparent()}, "Tracestate": {in.GetTracestate()}})
 	}
 	return checked{caller: caller, method: m, call: c}, p
+}
+
+// recordIfForbidden writes the result of validate to the audit log, if it is the lack of a permission.
+func (s *Server) recordIfForbidden(ctx context.Context, c checked, p *httpio.Problem) {
+	if p.IsForbidden() {
+		s.cfg.Callers.RecordRejection(s.cfg.Callers.Of(ctx), c.call.GetKind(), dispatch.MethodOf(c.call), p.Message)
+	}
 }
 
 func (s *Server) methodOf(c *messages.Call) (*dispatch.Method, *httpio.UnknownName) {
@@ -158,6 +165,7 @@ func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int
 	q := exchangeOf(ctx).results
 	for i := range count {
 		c, p := check(i)
+		s.recordIfForbidden(ctx, c, p)
 		weight := s.weight(dispatch.Count(c.call), dispatch.PayloadBytes(c.call))
 		// A batch that waited would keep its body in memory, and nothing limits the number of batches.
 		if p == nil && !s.inFlight.TryAcquire(int64(weight)) {

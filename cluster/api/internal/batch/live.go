@@ -28,6 +28,7 @@ func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 	caller := s.cfg.Callers.Of(r.Context()).Identity
 	for _, in := range list {
 		c, p := s.validateJSON(caller, &apitypes.BatchCall{Kind: in.Kind, Key: in.Key, Method: in.Method, Request: in.Request})
+		s.recordIfForbidden(r.Context(), c, p)
 		switch {
 		case p != nil:
 			group.Refuse(p)

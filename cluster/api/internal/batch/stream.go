@@ -54,7 +54,7 @@ func (s *Server) stream(ctx context.Context, conn *bidiStream) error {
 	defer release()
 
 	// The cause of accepting is why the stream starts no more calls.
-	accepting, stop := context.WithCancelCause(s.life)
+	accepting, stop := context.WithCancelCause(auth.WithCaller(s.life, client))
 	var caller atomic.Pointer[access.Identity]
 	caller.Store(client.Identity)
 	if policy := s.cfg.Callers.Policy; policy != nil {
@@ -139,6 +139,7 @@ func (s *Server) receive(ctx context.Context, conn *bidiStream, caller *atomic.P
 			}
 			// After the wait, in which the client may have lost a permission.
 			c, p := s.check(caller.Load(), in)
+			s.recordIfForbidden(ctx, c, p)
 			q.expect(weight)
 			if p != nil {
 				s.inFlight.Release(int64(weight))

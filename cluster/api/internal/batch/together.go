@@ -76,6 +76,7 @@ func (s *Server) runTogether(
 	results := make([]result, count)
 	for i := range results {
 		c, p := validate(caller, i)
+		s.recordIfForbidden(ctx, c, p)
 		if p == nil {
 			p = s.checkQuery(c)
 		}

@@ -122,6 +122,7 @@ func (o *Outcomes) resolve(
 	id := c.GetRequest()
 	allows := func(method string) bool { return caller.AllowsActor(access.Call, actor, method) }
 	denied := func(text string) error {
+		o.Callers.RecordRejection(caller, c.GetKind(), c.GetMethod(), text)
 		return &actors.Error{Code: actors.CodeForbidden, Message: fmt.Sprintf("%.80s %s", caller.Name, text)}
 	}
 	if !allows(c.GetMethod()) {

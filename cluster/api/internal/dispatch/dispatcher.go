@@ -66,7 +66,7 @@ func (d *Dispatcher) CallNeeding(ctx context.Context, needs access.Permission, m
 		id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 		method := MethodOf(c)
 		if !caller.AllowsActor(needs, id, method) {
-			return auth.ForbiddenReply(caller, needs, id, method)
+			return d.Callers.Forbid(d.Callers.Of(ctx), needs, id, method)
 		}
 		auth.SetCaller(c, caller)
 	}

@@ -75,6 +75,9 @@ func Forbidden(r *http.Request, why string) *Problem {
 	return NewProblem(http.StatusForbidden, apitypes.CodeForbidden, fmt.Sprintf("%.20s %.200s: %s", r.Method, r.URL.Path, why))
 }
 
+// IsForbidden reports whether a problem, which may be nil, is the lack of a permission.
+func (p *Problem) IsForbidden() bool { return p != nil && p.Status == http.StatusForbidden }
+
 // Conflict is the problem of a request that does not fit the current state.
 func Conflict(message string) *Problem { return NewProblem(http.StatusConflict, "conflict", message) }
 

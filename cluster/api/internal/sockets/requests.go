@@ -12,6 +12,8 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -122,6 +124,9 @@ func (sk *socket) handle(in *apitypes.SocketRequest) *httpio.Problem {
 
 // refuse answers a message that had no effect.
 func (sk *socket) refuse(in *apitypes.SocketRequest, p *httpio.Problem) {
+	if p.IsForbidden() {
+		sk.recordRejection(in, p.Message)
+	}
 	switch in.Type {
 	case apitypes.SocketCall:
 		sk.out.send(in.ID, result{apitypes.SocketResult, &apitypes.BatchResult{Status: p.Status, Error: bodyOf(p)}})
@@ -130,6 +135,17 @@ func (sk *socket) refuse(in *apitypes.SocketRequest, p *httpio.Problem) {
 	default:
 		sk.sendEnd(in.ID, p)
 	}
+}
+
+func (sk *socket) recordRejection(in *apitypes.SocketRequest, cause string) {
+	kind, method := in.Kind, in.Method
+	if m, ok := sk.subscriptions.byID[in.ID].(*membership); ok { // a broadcast
+		kind, method = m.actor.Kind, in.Name
+	} else if in.Delete {
+		method = dispatch.DeletionName
+	}
+	caller := &auth.Caller{Identity: sk.identity, Address: sk.address, Route: "socket " + in.Type}
+	sk.cfg.Callers.RecordRejection(caller, kind, method, cause)
 }
 
 func (sk *socket) call(in *apitypes.SocketRequest) *httpio.Problem {

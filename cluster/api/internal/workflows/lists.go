@@ -45,7 +45,7 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 	caller := ls.Callers.Of(ctx)
 	readsStates := caller.Allows(access.ReadState, q.Kind, "")
 	if len(q.Attributes) > 0 && !readsStates { // even the number of matches tells about the values
-		return nil, actors.FromReply(auth.ForbiddenReply(caller.Identity, access.ReadState, actors.ActorID{Kind: q.Kind}, ""))
+		return nil, actors.FromReply(ls.Callers.Forbid(caller, access.ReadState, actors.ActorID{Kind: q.Kind}, ""))
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()

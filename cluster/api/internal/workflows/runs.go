@@ -74,7 +74,7 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 	if q.wait > 0 {
 		// Before the start, so that a denial means that nothing ran.
 		if id := (actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}); !c.AllowsActor(q.needs, id, statusName) {
-			return httpio.ErrorOf(auth.ForbiddenReply(c.Identity, q.needs, id, statusName))
+			return httpio.ErrorOf(rs.Callers.Forbid(c, q.needs, id, statusName))
 		}
 		c.Method = statusName // the wait ends if the client loses this right
 	}
