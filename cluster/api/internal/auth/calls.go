@@ -56,13 +56,23 @@ func scoped(scope []string, id []byte) []byte {
 // redacted replaces the text of a handler's error or panic, which can quote any part of the state.
 const redacted = "the handler failed, and nothing was changed; end users see the cause only with read_state"
 
-func hides(i *access.Identity, code messages.Code) bool {
-	return code == messages.Code_CODE_FAILED && i.EndUser() && !i.ReadState
+// HidesErrors reports whether a client may not see the errors of a call's handlers. Ask before the engine gets the call.
+func HidesErrors(i *access.Identity, c *messages.Call) bool {
+	if !i.EndUser() || i.ReadState {
+		return false
+	}
+	hides := func(kind, key string) bool {
+		return !i.AllowsActor(access.ReadState, actors.ActorID{Kind: kind, Key: key}, "")
+	}
+	if queries := c.GetQuestion().GetTogether().GetQueries(); len(queries) > 0 {
+		return slices.ContainsFunc(queries, func(q *messages.ActorQuery) bool { return hides(q.GetKind(), q.GetKey()) })
+	}
+	return hides(c.GetKind(), c.GetKey())
 }
 
-// Redact returns the reply that a client may see.
-func Redact(i *access.Identity, r *messages.Reply) *messages.Reply {
-	if !hides(i, r.GetCode()) {
+// Redact returns the reply that a client may see. hide is the result of [HidesErrors].
+func Redact(hide bool, r *messages.Reply) *messages.Reply {
+	if !hide || r.GetCode() != messages.Code_CODE_FAILED {
 		return r
 	}
 	r = proto.CloneOf(r)
@@ -71,8 +81,8 @@ func Redact(i *access.Identity, r *messages.Reply) *messages.Reply {
 }
 
 // RedactError is [Redact] for an error, which may be nil.
-func RedactError(i *access.Identity, e *actors.Error) *actors.Error {
-	if e == nil || !hides(i, e.Code) {
+func RedactError(hide bool, e *actors.Error) *actors.Error {
+	if !hide || e == nil || e.Code != messages.Code_CODE_FAILED {
 		return e
 	}
 	return &actors.Error{Code: e.Code, Message: redacted, Partition: e.Partition}

@@ -25,6 +25,7 @@ type Subscriber struct {
 	*hub.Subscriber
 	hub    *hub.Hub
 	caller *access.Identity
+	hide   bool
 	// stream ends when the client loses its rights. Until unwatch is called, that ends the hub's subscriber.
 	stream  context.Context
 	unwatch func() bool
@@ -63,6 +64,7 @@ func (ss *Subscribers) open(ctx context.Context, m *dispatch.Method, call *messa
 
 func (sub *Subscriber) subscribe(call *messages.Call) *actors.Error {
 	auth.SetCaller(call, sub.caller)
+	sub.hide = auth.HidesErrors(sub.caller, call)
 	subscriber, err := sub.hub.Subscribe(call)
 	if err != nil {
 		return err
@@ -99,13 +101,13 @@ func NotAQuery(m *dispatch.Method) string {
 // Take is [hub.Subscriber.Take] with the error that the client may see.
 func (sub *Subscriber) Take(wake func()) (*hub.Value, *actors.Error) {
 	v, err := sub.Subscriber.Take(wake)
-	return v, auth.RedactError(sub.caller, err)
+	return v, auth.RedactError(sub.hide, err)
 }
 
 // Next is [hub.Subscriber.Next] with the error that the client may see.
 func (sub *Subscriber) Next(ctx context.Context) (*hub.Value, *actors.Error) {
 	v, err := sub.Subscriber.Next(ctx)
-	return v, auth.RedactError(sub.caller, err)
+	return v, auth.RedactError(sub.hide, err)
 }
 
 // Close ends the live query. Its owner calls it once.

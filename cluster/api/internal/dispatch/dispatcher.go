@@ -72,9 +72,10 @@ func (d *Dispatcher) CallNeeding(ctx context.Context, needs access.Permission, m
 	}
 	running := d.Begin(m, c)
 	d.Metrics.CountStale(c)
+	hide := auth.HidesErrors(caller, c)
 	reply := d.wait(ctx, caller, c, m.Query)
 	running.End(reply)
-	return auth.Redact(caller, reply)
+	return auth.Redact(hide, reply)
 }
 
 // MethodOf returns the method of a call, as access rules name it.
@@ -215,7 +216,7 @@ func (d *Dispatcher) Start(caller *access.Identity, m *Method, c *messages.Call,
 	if d.Callers.Policy != nil {
 		auth.SetCaller(c, caller)
 	}
-	s := &started{caller: caller, running: d.Begin(m, c), done: done}
+	s := &started{hide: auth.HidesErrors(caller, c), running: d.Begin(m, c), done: done}
 	s.span = c.GetTrace()
 	d.Metrics.CountStale(c)
 	stuck := time.AfterFunc(stuckAfter(c), func() { s.finish(unanswered(m.Query, engineStuck)) })
@@ -227,7 +228,7 @@ func (d *Dispatcher) Start(caller *access.Identity, m *Method, c *messages.Call,
 
 // started is a call of Start, which either the engine or a timer finishes.
 type started struct {
-	caller   *access.Identity
+	hide     bool
 	running  Running
 	span     *messages.TraceContext
 	done     func(*messages.Reply, *messages.TraceContext)
@@ -240,5 +241,5 @@ func (s *started) finish(r *messages.Reply) {
 	}
 	r = wire.CheckReplay(r)
 	s.running.End(r)
-	s.done(auth.Redact(s.caller, r), s.span)
+	s.done(auth.Redact(s.hide, r), s.span)
 }

@@ -109,13 +109,14 @@ func (l *link) submit(c *messages.Call) {
 	c.Trace = checkTrace(c.GetTrace())
 	running := l.cfg.Dispatcher.Begin(m, c)
 	record := l.cfg.Dispatcher.Audit.Begin(l.address, caller, c)
+	hide := auth.HidesErrors(caller, c)
 	l.cfg.Dispatcher.Submit(caller, c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
 		if record != nil {
 			record(r)
 		}
-		l.answer(withID(auth.Redact(caller, r), id), size)
+		l.answer(withID(auth.Redact(hide, r), id), size)
 	})
 }
 

@@ -33,7 +33,8 @@ func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
 	l.mu.Lock()
 	l.live[p] = struct{}{}
 	l.mu.Unlock()
-	cancel := l.cfg.Hub.LongPoll(c, func(r *messages.Reply) { l.answerLive(p, caller, r) })
+	hide := auth.HidesErrors(caller, c)
+	cancel := l.cfg.Hub.LongPoll(c, func(r *messages.Reply) { l.answerLive(p, caller, auth.Redact(hide, r)) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p.cancel = cancel
@@ -60,7 +61,7 @@ func (l *link) answerLive(p *liveRequest, caller *access.Identity, r *messages.R
 		// One change can answer thousands of long polls, and must not close the link.
 		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link or node has too many unread replies; retry"}
 	}
-	l.reply(auth.Redact(caller, r), 0, nil)
+	l.reply(r, 0, nil)
 }
 
 // endLive answers the long polls in the hub, since the link ends. The caller holds the lock.

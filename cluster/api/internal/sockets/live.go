@@ -83,7 +83,7 @@ func (q *liveQuery) take() (*hub.Value, *actors.Error) {
 		return nil, nil
 	}
 	v, err := q.subscriber.Take(q.wake)
-	return v, auth.RedactError(q.socket.identity, err)
+	return v, auth.RedactError(auth.HidesErrors(q.socket.identity, q.call), err)
 }
 
 func (q *liveQuery) write() {

@@ -92,9 +92,10 @@ func (m *membership) joinCall(in *apitypes.SocketRequest) (*messages.Call, prese
 func submitAs(d *dispatch.Dispatcher, caller *access.Identity, method *dispatch.Method) presence.Submit {
 	return func(c *messages.Call, done func(*messages.Reply)) {
 		running := d.Begin(method, c)
+		hide := auth.HidesErrors(caller, c)
 		d.Submit(caller, c, func(r *messages.Reply) {
 			running.End(r)
-			done(auth.Redact(caller, r))
+			done(auth.Redact(hide, r))
 		})
 	}
 }
