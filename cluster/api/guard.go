@@ -26,6 +26,7 @@ type guard struct {
 	callers            auth.Callers
 	log                *access.AuditLog
 	requireCertificate bool
+	keys               auth.KeyFilter
 	// endpoints show which paths are RPCs, whose clients need errors in their own protocol.
 	endpoints httpio.Endpoints
 	rpcErrors *connect.ErrorWriter
@@ -72,9 +73,19 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 				lacks = instead + ", or " + lacks
 			}
 		}
-		g.reject(r, c, m.Route, on, "lacks "+lacks)
-		g.deny(w, r, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
+		g.forbid(w, r, c, m, lacks)
 		return
+	}
+	switch {
+	case !auth.LimitedToKinds(c.Identity) || g.endpoints[r.URL.Path].RPC:
+	case spansKinds(rule, on):
+		if lacks := lacksKind(r, c.Identity, rule); lacks != "" {
+			g.forbid(w, r, c, m, lacks)
+			return
+		}
+		m.Handler = hidingKeys(m.Handler, g.keys, c.Identity)
+	case m.Route == httpio.RouteRead || m.Route == httpio.RouteHistory:
+		m.Handler = hidingKeys(m.Handler, g.keys, c.Identity)
 	}
 	if p := g.callers.Limits.Take(c.Identity, auth.Requests, 1); p != nil {
 		g.deny(w, r, p)
@@ -86,6 +97,12 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
 	action, target := actionOf(r, rule, on, c.Identity)
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, action, target, m.Handler)
+}
+
+// forbid records and answers a request whose client lacks something.
+func (g *guard) forbid(w http.ResponseWriter, r *http.Request, c *auth.Caller, m httpio.Match, lacks string) {
+	g.reject(r, c, m.Route, m.Target, "lacks "+lacks)
+	g.deny(w, r, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 }
 
 // admits reports whether a request may reach its handler. RPCs and batches name their actor, or
@@ -167,6 +184,15 @@ func (g *guard) seesDetails(r *http.Request) bool {
 	}
 	c, err := g.authenticate(r)
 	return err == nil && c.Has(access.View)
+}
+
+// seesAllKinds is seesDetails for details that may name any actor.
+func (g *guard) seesAllKinds(r *http.Request) bool {
+	if g.callers.Policy == nil {
+		return g.seesDetails(r)
+	}
+	c, err := g.authenticate(r)
+	return err == nil && c.Has(access.View) && !auth.LimitedToKinds(c.Identity)
 }
 
 // describeTarget returns the target for the audit log: its name, or the parameters of the request.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
@@ -87,7 +88,7 @@ func New(cfg Config) (*Server, error) {
 		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
 			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate,
-			endpoints: endpoints, rpcErrors: rpcErrors,
+			endpoints: endpoints, rpcErrors: rpcErrors, keys: auth.KeyFilter{Served: p.kinds.Served},
 		},
 	}
 	origins.refused = s.guard.recordForeignPage
@@ -251,8 +252,8 @@ func (s *Server) Guarded(route string, h http.Handler) http.Handler {
 	})
 }
 
-// MayView reports whether the client of a page may see the state of the cluster.
-func (s *Server) MayView(r *http.Request) bool { return s.guard.seesDetails(r) }
+// MayView reports whether the client of a page may see the state of the whole cluster.
+func (s *Server) MayView(r *http.Request) bool { return s.guard.seesAllKinds(r) }
 
 // CallStats returns the calls of each method that clients have called at this node.
 func (s *Server) CallStats() []CallStats { return s.kinds.CallStats() }

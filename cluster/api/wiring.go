@@ -284,7 +284,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Pause{Engine: cfg.Engine, Change: cfg.PauseWork, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
 		&admin.Samples{Sampler: cfg.Sampler, Release: cfg.Release, Watches: p.watches, Callers: p.callers, Audit: cfg.Audit},
-		&admin.Topics{Reader: p.reader, Names: p.names, Timeout: callTimeout},
+		&admin.Topics{Reader: p.reader, Callers: p.callers, Names: p.names, Timeout: callTimeout},
 		&admin.Erasures{
 			Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Table: cfg.Engine.Table, Purger: purger,
 			Status: status, Names: p.names, Timeouts: p.timeouts,
@@ -293,7 +293,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 			Own: cfg.Tasks, Get: Peers{Transport: cfg.Forward, Secure: cfg.TLS != nil}.Get, Table: cfg.Engine.Table,
 			Status: status, Callers: p.callers, Names: p.names, Timeout: statusTimeout,
 		},
-		&admin.DashboardFeed{Dashboard: cfg.Dashboard, Watches: p.watches, Callers: p.callers, Timeout: statusTimeout},
+		&admin.DashboardFeed{Dashboard: cfg.Dashboard, Watches: p.watches, Callers: p.callers, Keys: s.guard.keys, Timeout: statusTimeout},
 		&admin.Timeline{
 			Recorded: cfg.Timeline, Masterships: cfg.Masterships, Events: s.events, Callers: p.callers,
 			Names: p.names, Timeout: statusTimeout,

@@ -70,7 +70,8 @@ type Route struct {
 func All() []Route { return slices.Clone(table) }
 
 // A client may be limited to some kinds and methods. That applies to the routes with {kind} or
-// {service}, to the methods of ActorService and WorkflowService, to batches, and to links.
+// {service}, to the methods of ActorService and WorkflowService, to batches, and to links. Other routes hide
+// the keys of other kinds.
 var table = []Route{
 	{"GET /healthz", Open, "", "Liveness probe: fails only if this node's engine has stopped."},
 	{"GET /readyz", Open, "", "Readiness probe: succeeds if this node can serve."},

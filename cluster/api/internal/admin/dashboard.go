@@ -37,6 +37,7 @@ type DashboardFeed struct {
 	Dashboard Dashboard
 	Watches   *streams.Watches
 	Callers   auth.Callers
+	Keys      auth.KeyFilter
 	// Timeout limits the wait for the engine.
 	Timeout time.Duration
 }
@@ -79,7 +80,7 @@ func (d *DashboardFeed) serveWatch(w http.ResponseWriter, r *http.Request) {
 	for stream.Flush() == nil {
 		select {
 		case update, ok := <-updates:
-			update, err := redactUpdate(d.Callers.Of(ctx), update)
+			update, err := redactUpdate(d.Callers.Of(ctx), d.Keys, update)
 			if !ok || err != nil {
 				return
 			}

@@ -52,15 +52,26 @@ func redactStatus(c *auth.Caller, status *apitypes.Status) {
 }
 
 // redactUpdate does the same for a message of the dashboard's stream, which all clients share.
-func redactUpdate(c *auth.Caller, update []byte) ([]byte, error) {
+func redactUpdate(c *auth.Caller, keys auth.KeyFilter, update []byte) ([]byte, error) {
 	const dataField = "\ndata: "
-	head, data, _ := bytes.Cut(update, []byte(dataField))
-	if c.Allows(access.ReadState, "", "") || !bytes.Contains(data, []byte(`"failing":`)) {
+	head, data, found := bytes.Cut(update, []byte(dataField))
+	if !found || c.Allows(access.ReadState, "", "") {
 		return update, nil
+	}
+	data, err := redactFailing(c, bytes.TrimSpace(data))
+	if err == nil && auth.LimitedToKinds(c.Identity) {
+		data, err = keys.Apply(c.Identity, data)
+	}
+	return slices.Concat(head, []byte(dataField), data, []byte("\n\n")), err
+}
+
+func redactFailing(c *auth.Caller, data []byte) ([]byte, error) {
+	if !bytes.Contains(data, []byte(`"failing":`)) {
+		return data, nil
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(data, &fields); err != nil || fields["failing"] == nil {
-		return update, err
+		return data, err
 	}
 	var failing []map[string]any
 	err := json.Unmarshal(fields["failing"], &failing)
@@ -76,6 +87,14 @@ func redactUpdate(c *auth.Caller, update []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err = json.Marshal(fields)
-	return slices.Concat(head, []byte(dataField), data, []byte("\n\n")), err
+	return json.Marshal(fields)
+}
+
+// hideTopicKeys hides the keys in a list of topics from a client with kinds: they are often those of actors.
+func hideTopicKeys(c *auth.Caller, topics []apitypes.TopicView) {
+	for i := range topics {
+		if name, _, found := strings.Cut(topics[i].Name, "/"); found && auth.LimitedToKinds(c.Identity) {
+			topics[i].Name = name + "/" + auth.HiddenKey
+		}
+	}
 }

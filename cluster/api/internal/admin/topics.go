@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -20,8 +21,9 @@ import (
 
 // Topics lists topics and their subscribers.
 type Topics struct {
-	Reader *directory.Reader
-	Names  *httpio.Names
+	Reader  *directory.Reader
+	Names   *httpio.Names
+	Callers auth.Callers
 	// Timeout limits the read of each page.
 	Timeout time.Duration
 }
@@ -80,6 +82,7 @@ func (ts *Topics) list(ctx context.Context, limit int) (*apitypes.TopicsView, er
 		view.Topics = view.Topics[:min(len(view.Topics), limit)]
 		q.After = page.Next
 		if q.After == "" {
+			hideTopicKeys(ts.Callers.Of(ctx), view.Topics)
 			return view, nil
 		}
 	}

@@ -103,6 +103,9 @@ func (ks *Kinds) Names() []string { return ks.names }
 // NodesWith names the other nodes that serve a kind.
 func (ks *Kinds) NodesWith(kind string) []string { return ks.nodesWith(kind) }
 
+// Served reports whether any node serves a kind.
+func (ks *Kinds) Served(kind string) bool { return ks.Get(kind) != nil || len(ks.nodesWith(kind)) > 0 }
+
 // Find returns a method, or an explanation if one of the names is unknown.
 func (ks *Kinds) Find(kind, name string) (*Method, *httpio.UnknownName) {
 	k := ks.byName[kind]
