@@ -24,7 +24,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -112,8 +111,7 @@ func NewServer(cfg Config) *Server {
 
 // ServeHTTP upgrades a request to a link and serves it until it ends.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), wire.LinkProtocol) ||
-		!strings.Contains(strings.ToLower(r.Header.Get("Connection")), "upgrade") {
+	if !httpio.Upgrades(r, wire.LinkProtocol) {
 		w.Header().Set("Upgrade", wire.LinkProtocol)
 		httpio.NewProblem(http.StatusUpgradeRequired, "invalid",
 			fmt.Sprintf("%s needs HTTP/1.1 with the headers Connection: Upgrade and Upgrade: "+

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/gobwas/ws"
 	"github.com/gobwas/ws/wsutil"
@@ -32,6 +33,9 @@ var (
 	errClosed = errors.New("the client has closed the socket")
 	errNoRoom = errors.New("this node has no room for a large message now; retry later")
 	errFlood  = errors.New("the client sends too many messages that have no effect")
+
+	errBinary   = errors.New("messages are JSON in text frames")
+	errEncoding = errors.New("a message is not valid UTF-8")
 )
 
 // reader reads the frames of a socket.
@@ -104,7 +108,7 @@ func (r *reader) next() (busy bool, err error) {
 	case header.OpCode.IsControl():
 		return false, r.control(header, &r.frames)
 	case header.OpCode != ws.OpText:
-		return false, ws.ProtocolError("messages are JSON in text frames")
+		return false, errBinary
 	}
 	text, err := r.message(header)
 	if err != nil {
@@ -182,11 +186,15 @@ func (r *reader) pong(payload []byte) error {
 }
 
 func causeOfClose(payload []byte) cause {
-	switch status, _ := ws.ParseCloseFrameData(payload); {
+	switch status, reason := ws.ParseCloseFrameData(payload); {
+	case !utf8.ValidString(reason):
+		return byEncoding
 	case status == ws.StatusGoingAway:
 		return byGoingAway
 	case status == ws.StatusNormalClosure || len(payload) == 0:
 		return byClient
+	case status.IsNotUsed() || status.IsProtocolReserved():
+		return byProtocol
 	}
 	return byNetwork
 }
@@ -201,7 +209,11 @@ func (r *reader) fail(err error) {
 	case errors.Is(err, errNoRoom):
 		sk.close(byUnread, httpio.Overloaded(err.Error()))
 	case errors.Is(err, wsutil.ErrMessageTooLarge):
-		sk.close(byProtocol, httpio.TooLarge(sk.cfg.Limits.MessageBytes))
+		sk.close(bySize, httpio.TooLarge(sk.cfg.Limits.MessageBytes))
+	case errors.Is(err, errBinary):
+		sk.close(byBinary, httpio.Invalid("%s", err))
+	case errors.Is(err, errEncoding):
+		sk.close(byEncoding, httpio.Invalid("%s", err))
 	case malformed:
 		sk.close(byProtocol, httpio.Invalid("%.300s", err))
 	default:

@@ -49,7 +49,7 @@ var decoders = sync.Pool{New: func() any { //nolint:gochecknoglobals // a cache
 func decode(text []byte) (*apitypes.SocketRequest, error) {
 	in := &apitypes.SocketRequest{}
 	if !utf8.Valid(text) { // the decoder would replace bytes, and so name another actor
-		return in, ws.ProtocolError("a message is not valid UTF-8")
+		return in, errEncoding
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // the decoder reads other values up to the end of its source
 		return in, ws.ProtocolError("a message is not a JSON object")

@@ -26,7 +26,6 @@ import (
 	"net/http"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -136,7 +135,7 @@ func NewServer(cfg Config) *Server {
 
 // ServeHTTP takes over the connection of a request. The socket continues after it has returned.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
+	if !httpio.Upgrades(r, "websocket") {
 		httpio.Invalid("this path takes only WebSockets over HTTP/1.1; a proxy must pass on the headers Upgrade and Connection").Write(w)
 		return
 	}
@@ -145,6 +144,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
+	// The library reads only the first line of each header.
+	r = r.Clone(r.Context())
+	r.Header.Set("Connection", "Upgrade")
+	r.Header.Set("Upgrade", "websocket")
 	conn, rw, _, err := ws.HTTPUpgrader{Timeout: s.cfg.Limits.WriteTimeout}.Upgrade(r, w)
 	if err == nil && s.start(conn, rw.Reader, r, refund) {
 		return

@@ -50,6 +50,10 @@ var (
 	byExpiry     = cause{"access", ws.StatusPolicyViolation, actors.TimedOut, 0}
 	byRevocation = cause{"access", ws.StatusPolicyViolation, actors.Revoked, 0}
 	byProtocol   = cause{"protocol", ws.StatusProtocolError, actors.TimedOut, 0}
+	byBinary     = cause{"protocol", ws.StatusUnsupportedData, actors.TimedOut, 0}
+	byEncoding   = cause{"protocol", ws.StatusInvalidFramePayloadData, actors.TimedOut, 0}
+	bySize       = cause{"protocol", ws.StatusMessageTooBig, actors.TimedOut, 0}
+	byPanic      = cause{"protocol", ws.StatusInternalServerError, actors.TimedOut, 0}
 	byFlood      = cause{"flood", ws.StatusPolicyViolation, actors.TimedOut, 0}
 	byUnread     = cause{"unread", statusTryLater, actors.TimedOut, 0}
 	byShutdown   = cause{"shutdown", statusRestart, 0, 0}
@@ -184,7 +188,7 @@ func (sk *socket) finish() {
 func (sk *socket) recovered() {
 	if p := recover(); p != nil {
 		sk.cfg.Logger.Error("request handler panicked", "path", apitypes.SocketPath, "cause", p, "stack", string(debug.Stack()))
-		sk.close(byProtocol, httpio.Internal("this node failed while it handled a message; its log has the details"))
+		sk.close(byPanic, httpio.Internal("this node failed while it handled a message; its log has the details"))
 	}
 }
 
