@@ -3,6 +3,10 @@ package cluster
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -82,4 +86,16 @@ func TestGoMemberOutlastsItsNode(t *testing.T) {
 	if !errors.Is(ann.Err(), member.ErrLeft) || !errors.Is(ben.Err(), member.ErrNotMember) {
 		t.Errorf("ann has ended with %v, and ben with %v", ann.Err(), ben.Err())
 	}
+}
+
+func TestGoMemberBehindProxyWithPath(t *testing.T) {
+	t.Parallel()
+	s := startLounges(t, 1, time.Hour, nil)
+	proxy := httptest.NewServer(http.StripPrefix("/rm", httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Addrs()[0]})))
+	defer proxy.Close()
+	cfg := member.Config{Nodes: []string{proxy.URL + "/rm/"}, Token: func(context.Context) (string, error) { return "admin", nil }}
+	m, err := member.Join(within(t, 3*patience), cfg, loungeEnter, "eu/1", wrapperspb.String(""))
+	s.must(err)
+	s.must(m.Leave(within(t, 3*patience)))
+	s.awaitLog("+admin -admin:CLOSED ")
 }

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/membership"
 )
 
@@ -26,7 +25,8 @@ var (
 
 // Config says how to reach a cluster.
 type Config struct {
-	// Nodes are addresses, each host:port. A member uses no others, so name several, or a load balancer.
+	// Nodes are addresses, each host:port, or the URL of a proxy such as https://app.example/rm. A member uses no others, so
+	// name several, or a load balancer.
 	Nodes []string
 	// TLS returns the configuration of each new connection, like the method Config of a certs.Source. Default: plain TCP.
 	TLS func() *tls.Config
@@ -45,7 +45,7 @@ type Member struct{ inner *membership.Membership }
 func Join[Req proto.Message](
 	ctx context.Context, cfg Config, join actors.Command[Req, *actors.Rights], key string, request Req,
 ) (*Member, error) {
-	nodes, err := hostport.List(cfg.Nodes, cfg.TLS != nil)
+	nodes, err := addresses(cfg.Nodes, cfg.TLS != nil)
 	if err != nil {
 		return nil, fmt.Errorf("Config.Nodes: %w", err)
 	}
