@@ -48,13 +48,7 @@ type temporaryError struct {
 	pause time.Duration
 }
 
-func newCollectorClient(endpoint *url.URL, grpc bool, conn connection) (*collectorClient, error) {
-	if conn.tls != nil && endpoint.Scheme == "http" {
-		if !grpc {
-			return nil, errors.New("OTEL_EXPORTER_OTLP_* names certificates, but the collector's URL starts with http://; use https://")
-		}
-		endpoint.Scheme = "https"
-	}
+func newCollectorClient(endpoint *url.URL, grpc bool, conn connection) *collectorClient {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: conn.tls, Protocols: &http.Protocols{},
 		TLSHandshakeTimeout: exportTimeout, IdleConnTimeout: 90 * time.Second,
@@ -73,7 +67,7 @@ func newCollectorClient(endpoint *url.URL, grpc bool, conn connection) (*collect
 	if grpc {
 		c.prepare = c.overGRPC
 	}
-	return c, nil
+	return c
 }
 
 // Start implements otlptrace.Client. The first upload connects.

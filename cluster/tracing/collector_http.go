@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -75,14 +76,13 @@ func (c *collectorClient) post(ctx context.Context, header http.Header, body []b
 	}
 	request.Header = header
 	response, err := c.http.Do(request)
-	if err != nil {
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
 		return err
+	} else if err != nil {
+		return &temporaryError{error: err}
 	}
 	defer func() { _ = response.Body.Close() }()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, answerBytesMax))
-	if err != nil {
-		return err
-	}
+	answer, _ := io.ReadAll(io.LimitReader(response.Body, answerBytesMax)) // the status decides, even if the rest is cut off
 	if response.StatusCode/100 == 2 {
 		return rejectionIn(response.Header.Get("Content-Type"), answer)
 	}

@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -332,13 +333,49 @@ func TestCollectorWithCertificates(t *testing.T) {
 		if _, log := export(t, secure+files); log != "" || len(r.requests) != 1 {
 			t.Errorf("got %d requests, and the log %q", len(r.requests), log)
 		}
-		// With certificates, nothing is sent in plain text.
-		if strings.Contains(env, "grpc") {
-			if _, log := export(t, env); log != "" || len(r.requests) != 2 {
-				t.Errorf("with http://: got %d requests, and the log %q", len(r.requests), log)
+		// Only http:// with OTLP/HTTP overrides the certificates.
+		if !strings.Contains(env, "grpc") {
+			env = strings.Replace(env, "http://", "", 1)
+		}
+		if _, log := export(t, env); log != "" || len(r.requests) != 2 {
+			t.Errorf("without https://: got %d requests, and the log %q", len(r.requests), log)
+		}
+		plain := newReceiver(t)
+		plain.server.Start()
+		_, log := export(t, "OTLP_PROTOCOL=http/protobuf OTLP_ENDPOINT="+plain.server.URL)
+		if !strings.Contains(log, "ignoring the certificates") || len(plain.requests) != 1 {
+			t.Errorf("with http://: got %d requests, and the log %q", len(plain.requests), log)
+		}
+	})
+}
+
+func TestBinaryHeadersOverGRPC(t *testing.T) {
+	r := newReceiver(t)
+	r.answer = func(ctx context.Context) (*service.ExportTraceServiceResponse, error) {
+		if got := metadata.ValueFromIncomingContext(ctx, "key-bin"); len(got) != 1 || got[0] != "\x00a\xff\n" {
+			t.Errorf("got the header %q", got)
+		}
+		return &service.ExportTraceServiceResponse{}, nil
+	}
+	r.server.Start()
+	_, log := export(t, "OTLP_PROTOCOL=grpc OTLP_HEADERS=key-bin=%00a%FF%0A OTLP_ENDPOINT="+r.server.URL)
+	if log != "" || len(r.requests) != 1 {
+		t.Errorf("got %d requests, and the log %q", len(r.requests), log)
+	}
+}
+
+func TestCollectorThatDisconnects(t *testing.T) {
+	forProtocols(t, func(t *testing.T, r *receiver, env string) {
+		var disconnected atomic.Bool
+		r.answer = func(context.Context) (*service.ExportTraceServiceResponse, error) {
+			if !disconnected.Swap(true) {
+				r.server.CloseClientConnections()
 			}
-		} else if _, err := Start(t.Context(), Config{Endpoint: r.server.Listener.Addr().String()}); err == nil {
-			t.Error("with http://: got no error")
+			return &service.ExportTraceServiceResponse{}, nil
+		}
+		r.server.Start()
+		if _, log := export(t, env); log != "" || len(r.requests) != 2 {
+			t.Errorf("got %d requests, and the log %q", len(r.requests), log)
 		}
 	})
 }

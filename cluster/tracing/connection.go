@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/base64"
 	"net/http"
 	"net/url"
 	"os"
@@ -67,7 +68,10 @@ func (e environment) addHeaders(to http.Header, name, list string) {
 	for pair := range strings.SplitSeq(list, ",") {
 		key, escaped, found := strings.Cut(pair, "=")
 		key = strings.TrimSpace(key)
-		value, err := url.PathUnescape(escaped)
+		value, err := url.PathUnescape(strings.TrimSpace(escaped))
+		if e.cfg.grpc && strings.HasSuffix(strings.ToLower(key), "-bin") { // gRPC's mark of a binary value
+			value = base64.RawStdEncoding.EncodeToString([]byte(value))
+		}
 		value = strings.TrimSpace(value)
 		if !found || err != nil || !httpguts.ValidHeaderFieldName(key) || !httpguts.ValidHeaderFieldValue(value) {
 			e.cfg.Logger.Warn("ignoring an invalid header", "variable", name, "want", "key=value,key=value")

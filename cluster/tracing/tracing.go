@@ -261,10 +261,16 @@ func newExporter(ctx context.Context, cfg Config) (*exporter, error) {
 		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS",
 			"endpoint", endpoint.String())
 	}
-	collector, err := newCollectorClient(endpoint, cfg.grpc, environment{os.Getenv, cfg}.connection())
-	if err != nil {
-		return nil, fmt.Errorf("exporter of traces: %w", err)
+	conn := environment{os.Getenv, cfg}.connection()
+	switch {
+	case conn.tls == nil || endpoint.Scheme == "https":
+	case cfg.grpc || !strings.Contains(cfg.Endpoint, "://"):
+		endpoint.Scheme = "https"
+	default:
+		cfg.Logger.Warn("ignoring the certificates in OTEL_EXPORTER_OTLP_*, because the collector's URL starts with http://",
+			"endpoint", endpoint.String())
 	}
+	collector := newCollectorClient(endpoint, cfg.grpc, conn)
 	out, err := otlptrace.New(ctx, collector)
 	if err != nil {
 		return nil, fmt.Errorf("exporter of traces: %w", err)
