@@ -205,7 +205,7 @@ func (r *Reader) Query(req *call.Request, method *actors.Method) {
 	s := &r.stale
 	now := s.age.now()
 	s.waiting = append(s.waiting, &staleRead{
-		req: req, method: method, since: now, slept: s.age.clock.slept, until: now + staleTimeout,
+		req: req, method: method, since: now, slept: s.age.clock.slept, until: r.env.Cfg.Steady() + staleTimeout,
 	})
 	r.env.Wake()
 }

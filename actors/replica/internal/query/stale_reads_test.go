@@ -13,6 +13,21 @@ type loadedLog struct{ noMaster }
 
 func (loadedLog) RowsLoaded() bool { return true }
 
+func (loadedLog) HasMaster() bool { return false }
+
+func TestQueryTimesOutAfterTheMachineSlept(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.stale.log = loadedLog{}
+	f.stale.age.clock.slept = 1000 * staleTimeout
+	var got *messages.Reply
+	f.Query(&call.Request{Partition: 7, Call: &messages.Call{Query: true}, Done: func(r *messages.Reply) { got = r }}, nil)
+	f.now += staleTimeout
+	f.stale.ticked()
+	if got.GetCode() != messages.Code_CODE_UNAVAILABLE {
+		t.Errorf("got %v, want a timeout", got)
+	}
+}
+
 // A replica that lags learns of a restore while a read waits. It would list no actors until their rows are written.
 func TestWaitingListIsNotAnsweredDuringARestore(t *testing.T) {
 	f := newFixture(t, shared.Limits{})
