@@ -25,31 +25,31 @@ var guardCells = [guard.Count]struct {
 	// holds brings about the guard's condition, and reports whether the master then holds or refuses the turn.
 	holds func(guardCell) bool
 }{
-	guard.Pause:            {". ... ..... . ..... x..x .", ". xxx xxxxx x xxxxx .xx. x", guardCell.pause},
-	guard.TimerSlots:       {". ... ..... . ..... xxxx .", ". xxx xxxxx x xxxxx .x.. x", guardCell.timerSlots},
-	guard.SendWindow:       {". ... ..... . x..x. .... .", ". xxx xxxxx x .xx.x xxxx x", guardCell.sendWindow},
-	guard.BusyReceiver:     {". ... ..... . xxxxx .... .", ". xxx xxxxx x .xx.x xxxx x", guardCell.busyReceiver},
-	guard.SendOrder:        {". ... ..... . xxxxx .... .", ". xxx xxxxx x .x... xxxx x", guardCell.sendOrder},
-	guard.FullDisk:         {". ... x.x.x x xxxx. xxx. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.fullDisk},
-	guard.RequestMemory:    {"x x.x xxxxx x xxxxx .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.requestMemory},
-	guard.QueuedRequests:   {"x x.. xxx.. . x.xx. .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.queuedRequests},
-	guard.TopicPace:        {". ... ..... . ...x. .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.topicPace},
-	guard.UndeliveredSends: {". ... x.... . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.undeliveredSends},
-	guard.Quarantine:       {". ... x.x.. . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.quarantine},
-	guard.Deadline:         {". ... xxxxx . ..... .... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.deadline},
-	guard.Busy:             {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.busy},
-	guard.Transaction:      {". xxx xxxxx x xxxxx xxxx x", ". xxx ..... x ..... .... .", guardCell.transaction},
-	guard.AskOrder:         {". ... ..... . xxxxx xxxx .", ". xxx xxxxx x .x... .x.. x", guardCell.askOrder},
-	guard.ContendedAsks:    {". ... x.... . x.... x... x", ". xxx .xxxx x .xxxx .xxx .", guardCell.contendedAsks},
-	guard.Backoff:          {". xxx x...x x x..xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.backoff},
-	guard.Crowd:            {". xxx xxxxx . xxxxx xxxx x", ". xxx xxxxx x ..... xxxx x", guardCell.crowd},
-	guard.TaskLoading:      {". ... xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.taskLoading},
-	guard.StateLoading:     {". xxx xxxxx x xxxxx xxxx x", ". ... ..... . ..... .... .", guardCell.stateLoading},
-	guard.ReadLock:         {". ... xxxxx x xxxxx xxxx x", ". xxx ..... . ..... .... .", guardCell.readLock},
-	guard.Unreadable:       {". xxx x...x x xx.xx x.x. x", ". xxx xxxxx x xxxxx xxxx x", guardCell.unreadable},
-	guard.TimelyWork:       {". ... ..... . ..... x... .", ". xxx xxxxx x xxxxx xxxx x", guardCell.timelyWork},
-	guard.AskMemory:        {". ... x.... . xx... x... x", ". xxx xxxxx x xxxxx xxxx x", guardCell.askMemory},
-	guard.EffectMemory:     {". ... xxxx. x xxx.. xx.x x", ". xxx xxxxx x xxxxx xxxx x", guardCell.effectMemory},
+	guard.Pause:            {". ... ..... . ..... +..+ .", ". +++ +++++ + +++++ .++. +", guardCell.pause},
+	guard.TimerSlots:       {". ... ..... . ..... ++++ .", ". +++ +++++ + +++++ .+.. +", guardCell.timerSlots},
+	guard.SendWindow:       {". ... ..... . +..+. .... .", ". +++ +++++ + .++.+ ++++ +", guardCell.sendWindow},
+	guard.BusyReceiver:     {". ... ..... . +++++ .... .", ". +++ +++++ + .++.+ ++++ +", guardCell.busyReceiver},
+	guard.SendOrder:        {". ... ..... . +++++ .... .", ". +++ +++++ + .+... ++++ +", guardCell.sendOrder},
+	guard.FullDisk:         {". ... +.+.+ + ++++. +++. +", ". +++ +++++ + +++++ ++++ +", guardCell.fullDisk},
+	guard.RequestMemory:    {"+ +.+ +++++ + +++++ .... .", ". +++ +++++ + +++++ ++++ +", guardCell.requestMemory},
+	guard.QueuedRequests:   {"+ +.. +++.. . +.++. .... .", ". +++ +++++ + +++++ ++++ +", guardCell.queuedRequests},
+	guard.TopicPace:        {". ... ..... . ...+. .... .", ". +++ +++++ + +++++ ++++ +", guardCell.topicPace},
+	guard.UndeliveredSends: {". ... +.... . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.undeliveredSends},
+	guard.Quarantine:       {". ... +.+.. . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.quarantine},
+	guard.Deadline:         {". ... +++++ . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.deadline},
+	guard.Busy:             {". +++ +++++ + +++++ ++++ +", ". +++ ..... . ..... .... .", guardCell.busy},
+	guard.Transaction:      {". +++ +++++ + +++++ ++++ +", ". +++ ..... + ..... .... .", guardCell.transaction},
+	guard.AskOrder:         {". ... ..... . +++++ ++++ .", ". +++ +++++ + .+... .+.. +", guardCell.askOrder},
+	guard.ContendedAsks:    {". ... +.... . +.... +... +", ". +++ .++++ + .++++ .+++ .", guardCell.contendedAsks},
+	guard.Backoff:          {". +++ +...+ + +..++ +.+. +", ". +++ +++++ + +++++ ++++ +", guardCell.backoff},
+	guard.Crowd:            {". +++ +++++ . +++++ ++++ +", ". +++ +++++ + ..... ++++ +", guardCell.crowd},
+	guard.TaskLoading:      {". ... +++++ + +++++ ++++ +", ". ... ..... . ..... .... .", guardCell.taskLoading},
+	guard.StateLoading:     {". +++ +++++ + +++++ ++++ +", ". ... ..... . ..... .... .", guardCell.stateLoading},
+	guard.ReadLock:         {". ... +++++ + +++++ ++++ +", ". +++ ..... . ..... .... .", guardCell.readLock},
+	guard.Unreadable:       {". +++ +...+ + ++.++ +.+. +", ". +++ +++++ + +++++ ++++ +", guardCell.unreadable},
+	guard.TimelyWork:       {". ... ..... . ..... +... .", ". +++ +++++ + +++++ ++++ +", guardCell.timelyWork},
+	guard.AskMemory:        {". ... +.... . ++... +... +", ". +++ +++++ + +++++ ++++ +", guardCell.askMemory},
+	guard.EffectMemory:     {". ... ++++. + +++.. ++.+ +", ". +++ +++++ + +++++ ++++ +", guardCell.effectMemory},
 }
 
 func TestEachCellOfTheGuards(t *testing.T) {
@@ -59,11 +59,11 @@ func TestEachCellOfTheGuards(t *testing.T) {
 		overtakes := strings.ReplaceAll(row.overtakes, " ", "")
 		for column := range len(applies) {
 			class := guard.Class(1) << column
-			want := applies[column] == 'x'
+			want := applies[column] == '+'
 			if got := row.holds(newGuardCell(t, class)); got != want || g.AppliesTo(class) != want {
 				t.Errorf("%v: column %d: the master says %t, the table %t; want %t", g, column, got, g.AppliesTo(class), want)
 			}
-			if got := g.OvertakenBy(class); got != (overtakes[column] == 'x') {
+			if got := g.OvertakenBy(class); got != (overtakes[column] == '+') {
 				t.Errorf("%v: column %d: overtakes = %t", g, column, got)
 			}
 		}

@@ -30,6 +30,9 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 	if (s.compensated && !s.ofTopic()) || s.unknown || reply.GetNeedsProgram() {
 		pause = min(pause, sendPauseMax)
 	}
+	if s.followsBackoff && !f.Discarding() {
+		pause = max(pause, s.shortestBackoff())
+	}
 	if s.blocks && !s.takenBack {
 		o.env.Reached("a topic took back a failing message")
 		s.takenBack, pause = true, 0

@@ -72,6 +72,7 @@ func (a *Attempt) resumeFailure() {
 	if k != nil && protocol.ParseTopicHeader(k.header).Number == protocol.ParseTopicHeader(a.correlationID).Number {
 		o.removeKeptFailure(s.pair())
 		o.setFailure(a.stream, s, k.record)
+		s.followsBackoff = k.backsOff
 	}
 }
 
@@ -93,7 +94,7 @@ func (o *Outbox) checkKeptFailures() {
 		return cmp.Or(cmp.Compare(o.keptFailures[a].retryAt, o.keptFailures[b].retryAt),
 			rows.CompareActors(a.from, b.from), rows.CompareActors(a.to, b.to))
 	})
-	limit := receiptsMax
+	limit := retriesMax
 	if len(o.throttled) > 0 {
 		limit = throttledRetriesMax
 	}
@@ -109,8 +110,8 @@ func (o *Outbox) checkKeptFailures() {
 	}
 }
 
-// throttledRetriesMax limits the retries of one check while other sends wait, so that healthy subscribers go first.
-const throttledRetriesMax = 32
+// These limit the retries of one check, so that healthy subscribers go first. The second applies while other sends wait.
+const retriesMax, throttledRetriesMax = 200, 32
 
 // delays reports whether a stream may have a repetition that has not had its attempt.
 func (o *Outbox) delays(id streamID) bool {

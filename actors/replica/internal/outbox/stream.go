@@ -119,6 +119,8 @@ type outgoingSend struct {
 	// backsOff is set if its subscriber then backs off. pausedUntil is the tick at which the pause after its failure ends.
 	backsOff    bool
 	pausedUntil uint64
+	// followsBackoff is set if the send repeats a message after such a pause.
+	followsBackoff bool
 	// recalled is set once a slow subscriber's message is in the way, and recalling during Outbox.interrupt.
 	recalled, recalling bool
 	// rejected is the send's share of stream.rejected.

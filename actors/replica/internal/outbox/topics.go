@@ -49,13 +49,18 @@ func (o *Outbox) makeWay(st *stream, s *outgoingSend, erased uint64) {
 	case s.send.GetSequence() <= erased: // the message may be the erased one, and then needs no pause
 	case o.crowded(st):
 		s.backsOff = true
-		// A repetition costs several turns, so it skips the shortest pauses.
-		s.pausedUntil = max(s.pausedUntil, o.env.Tick+min(max(s.failure.Lasted(), recallTicks), sendPauseMax))
+		s.pausedUntil = max(s.pausedUntil, o.env.Tick+s.shortestBackoff())
 	default:
 		return
 	}
 	o.env.Reached("a topic took back a failing message")
 	s.takenBack, s.retryAt = true, 0
+}
+
+// shortestBackoff is the least pause of a message whose subscriber backs off, or has done so. Its repetitions cost several turns,
+// and may come late. So the pause follows the time for which it has failed, and not only the number of attempts.
+func (s *outgoingSend) shortestBackoff() uint64 {
+	return min(max(s.failure.Lasted(), recallTicks), sendPauseMax)
 }
 
 // crowded reports whether a stream is short of room in its window or in memory.
