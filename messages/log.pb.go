@@ -4653,7 +4653,9 @@ type Identity struct {
 	Condemned string `protobuf:"bytes,7,opt,name=condemned,proto3" json:"condemned,omitempty"`
 	// The feature level for which the store was marked. Programs that do not support it
 	// refuse to open the store. 0 and 1: no upgrade was finalized.
-	Level         uint32 `protobuf:"varint,8,opt,name=level,proto3" json:"level,omitempty"`
+	Level uint32 `protobuf:"varint,8,opt,name=level,proto3" json:"level,omitempty"`
+	// With condemned: the data may have acknowledged writes that the cluster lacks.
+	Diverged      bool `protobuf:"varint,220,opt,name=diverged,proto3" json:"diverged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4744,6 +4746,58 @@ func (x *Identity) GetLevel() uint32 {
 	return 0
 }
 
+func (x *Identity) GetDiverged() bool {
+	if x != nil {
+		return x.Diverged
+	}
+	return false
+}
+
+// UnconfirmedStarts lists the starts of a node whose data not all members have confirmed, the oldest first.
+type UnconfirmedStarts struct {
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	Starts        []*UnconfirmedStarts_Start `protobuf:"bytes,1,rep,name=starts,proto3" json:"starts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnconfirmedStarts) Reset() {
+	*x = UnconfirmedStarts{}
+	mi := &file_log_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnconfirmedStarts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnconfirmedStarts) ProtoMessage() {}
+
+func (x *UnconfirmedStarts) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnconfirmedStarts.ProtoReflect.Descriptor instead.
+func (*UnconfirmedStarts) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *UnconfirmedStarts) GetStarts() []*UnconfirmedStarts_Start {
+	if x != nil {
+		return x.Starts
+	}
+	return nil
+}
+
 // Acquaintances has a node's records of the other members, to detect one with an outdated
 // disk even after both restarted.
 type Acquaintances struct {
@@ -4755,7 +4809,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4767,7 +4821,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4780,7 +4834,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -4799,15 +4853,19 @@ type Acquaintance struct {
 	Life uint64 `protobuf:"fixed64,3,opt,name=life,proto3" json:"life,omitempty"`
 	// The newest number of a synced write that it reported, and the newest of its earlier
 	// processes.
-	Synced        uint64 `protobuf:"varint,4,opt,name=synced,proto3" json:"synced,omitempty"`
-	Before        uint64 `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
+	Synced uint64 `protobuf:"varint,4,opt,name=synced,proto3" json:"synced,omitempty"`
+	Before uint64 `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
+	// The boot that reported before; 0: unknown.
+	BeforeBoot uint64 `protobuf:"varint,220,opt,name=before_boot,json=beforeBoot,proto3" json:"before_boot,omitempty"`
+	// See MemoryAsk.conflict.
+	Conflict      bool `protobuf:"varint,221,opt,name=conflict,proto3" json:"conflict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4819,7 +4877,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4832,7 +4890,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{50}
+	return file_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -4870,6 +4928,20 @@ func (x *Acquaintance) GetBefore() uint64 {
 	return 0
 }
 
+func (x *Acquaintance) GetBeforeBoot() uint64 {
+	if x != nil {
+		return x.BeforeBoot
+	}
+	return 0
+}
+
+func (x *Acquaintance) GetConflict() bool {
+	if x != nil {
+		return x.Conflict
+	}
+	return false
+}
+
 // BootstrapPlan is what the first nodes of a cluster agree on.
 type BootstrapPlan struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -4885,7 +4957,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4897,7 +4969,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4910,7 +4982,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{51}
+	return file_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -4991,7 +5063,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5003,7 +5075,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5016,7 +5088,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{52}
+	return file_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Table) GetClusterId() string {
@@ -5167,7 +5239,7 @@ type PausedWork struct {
 
 func (x *PausedWork) Reset() {
 	*x = PausedWork{}
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5179,7 +5251,7 @@ func (x *PausedWork) String() string {
 func (*PausedWork) ProtoMessage() {}
 
 func (x *PausedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5192,7 +5264,7 @@ func (x *PausedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
 func (*PausedWork) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{53}
+	return file_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PausedWork) GetClasses() []string {
@@ -5235,7 +5307,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5247,7 +5319,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5260,7 +5332,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{54}
+	return file_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -5309,7 +5381,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5321,7 +5393,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5334,7 +5406,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{55}
+	return file_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -5385,7 +5457,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5469,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5482,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{56}
+	return file_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -5454,7 +5526,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5466,7 +5538,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5479,7 +5551,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{57}
+	return file_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -5540,7 +5612,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[58]
+	mi := &file_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5552,7 +5624,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[58]
+	mi := &file_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5565,7 +5637,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{58}
+	return file_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Member) GetNodeId() string {
@@ -5705,7 +5777,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[59]
+	mi := &file_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5717,7 +5789,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[59]
+	mi := &file_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5730,7 +5802,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{59}
+	return file_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -5780,6 +5852,85 @@ func (x *Assignment) GetSplitting() bool {
 		return x.Splitting
 	}
 	return false
+}
+
+type UnconfirmedStarts_Start struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// See RaftBatch. synced is the newest write that the start found.
+	Boot   uint64 `protobuf:"varint,1,opt,name=boot,proto3" json:"boot,omitempty"`
+	Life   uint64 `protobuf:"fixed64,2,opt,name=life,proto3" json:"life,omitempty"`
+	Synced uint64 `protobuf:"varint,3,opt,name=synced,proto3" json:"synced,omitempty"`
+	// The term that the start found for each group.
+	Terms map[uint64]uint64 `protobuf:"bytes,4,rep,name=terms,proto3" json:"terms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The IDs of the members that have not answered since.
+	Missing       []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnconfirmedStarts_Start) Reset() {
+	*x = UnconfirmedStarts_Start{}
+	mi := &file_log_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnconfirmedStarts_Start) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnconfirmedStarts_Start) ProtoMessage() {}
+
+func (x *UnconfirmedStarts_Start) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnconfirmedStarts_Start.ProtoReflect.Descriptor instead.
+func (*UnconfirmedStarts_Start) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{49, 0}
+}
+
+func (x *UnconfirmedStarts_Start) GetBoot() uint64 {
+	if x != nil {
+		return x.Boot
+	}
+	return 0
+}
+
+func (x *UnconfirmedStarts_Start) GetLife() uint64 {
+	if x != nil {
+		return x.Life
+	}
+	return 0
+}
+
+func (x *UnconfirmedStarts_Start) GetSynced() uint64 {
+	if x != nil {
+		return x.Synced
+	}
+	return 0
+}
+
+func (x *UnconfirmedStarts_Start) GetTerms() map[uint64]uint64 {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
+func (x *UnconfirmedStarts_Start) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
 }
 
 var File_log_proto protoreflect.FileDescriptor
@@ -6176,7 +6327,7 @@ const file_log_proto_rawDesc = "" +
 	"\x0eReplicaAddress\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x01 \x01(\x04R\treplicaId\x12\x17\n" +
-	"\anode_id\x18\x02 \x01(\tR\x06nodeId\"\xe8\x01\n" +
+	"\anode_id\x18\x02 \x01(\tR\x06nodeId\"\x85\x02\n" +
 	"\bIdentity\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
@@ -6186,15 +6337,31 @@ const file_log_proto_rawDesc = "" +
 	"\bstore_id\x18\x05 \x01(\tR\astoreId\x12-\n" +
 	"\x04plan\x18\x06 \x01(\v2\x19.ringmaster.BootstrapPlanR\x04plan\x12\x1c\n" +
 	"\tcondemned\x18\a \x01(\tR\tcondemned\x12\x14\n" +
-	"\x05level\x18\b \x01(\rR\x05level\"C\n" +
+	"\x05level\x18\b \x01(\rR\x05level\x12\x1b\n" +
+	"\bdiverged\x18\xdc\x01 \x01(\bR\bdiverged\"\xb4\x02\n" +
+	"\x11UnconfirmedStarts\x12;\n" +
+	"\x06starts\x18\x01 \x03(\v2#.ringmaster.UnconfirmedStarts.StartR\x06starts\x1a\xe1\x01\n" +
+	"\x05Start\x12\x12\n" +
+	"\x04boot\x18\x01 \x01(\x04R\x04boot\x12\x12\n" +
+	"\x04life\x18\x02 \x01(\x06R\x04life\x12\x16\n" +
+	"\x06synced\x18\x03 \x01(\x04R\x06synced\x12D\n" +
+	"\x05terms\x18\x04 \x03(\v2..ringmaster.UnconfirmedStarts.Start.TermsEntryR\x05terms\x12\x18\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\x1a8\n" +
+	"\n" +
+	"TermsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"C\n" +
 	"\rAcquaintances\x122\n" +
-	"\amembers\x18\x01 \x03(\v2\x18.ringmaster.AcquaintanceR\amembers\"\x7f\n" +
+	"\amembers\x18\x01 \x03(\v2\x18.ringmaster.AcquaintanceR\amembers\"\xbe\x01\n" +
 	"\fAcquaintance\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x12\n" +
 	"\x04life\x18\x03 \x01(\x06R\x04life\x12\x16\n" +
 	"\x06synced\x18\x04 \x01(\x04R\x06synced\x12\x16\n" +
-	"\x06before\x18\x05 \x01(\x04R\x06before\"\x87\x01\n" +
+	"\x06before\x18\x05 \x01(\x04R\x06before\x12 \n" +
+	"\vbefore_boot\x18\xdc\x01 \x01(\x04R\n" +
+	"beforeBoot\x12\x1b\n" +
+	"\bconflict\x18\xdd\x01 \x01(\bR\bconflict\"\x87\x01\n" +
 	"\rBootstrapPlan\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1a\n" +
@@ -6304,83 +6471,86 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_log_proto_goTypes = []any{
-	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
-	(StandingState)(0),      // 1: ringmaster.StandingState
-	(*RequestID)(nil),       // 2: ringmaster.RequestID
-	(*TraceContext)(nil),    // 3: ringmaster.TraceContext
-	(*Rejection)(nil),       // 4: ringmaster.Rejection
-	(*Entry)(nil),           // 5: ringmaster.Entry
-	(*RestoreStep)(nil),     // 6: ringmaster.RestoreStep
-	(*RestoreProgress)(nil), // 7: ringmaster.RestoreProgress
-	(*RestoredEvents)(nil),  // 8: ringmaster.RestoredEvents
-	(*Turn)(nil),            // 9: ringmaster.Turn
-	(*LocalPart)(nil),       // 10: ringmaster.LocalPart
-	(*PreparedTurn)(nil),    // 11: ringmaster.PreparedTurn
-	(*AtomicSend)(nil),      // 12: ringmaster.AtomicSend
-	(*Erasure)(nil),         // 13: ringmaster.Erasure
-	(*ErasedSend)(nil),      // 14: ringmaster.ErasedSend
-	(*Erasures)(nil),        // 15: ringmaster.Erasures
-	(*Purges)(nil),          // 16: ringmaster.Purges
-	(*PartitionPurge)(nil),  // 17: ringmaster.PartitionPurge
-	(*Cause)(nil),           // 18: ringmaster.Cause
-	(*Delivery)(nil),        // 19: ringmaster.Delivery
-	(*Compensation)(nil),    // 20: ringmaster.Compensation
-	(*Fired)(nil),           // 21: ringmaster.Fired
-	(*WorkDone)(nil),        // 22: ringmaster.WorkDone
-	(*TaskReport)(nil),      // 23: ringmaster.TaskReport
-	(*TaskUpdate)(nil),      // 24: ringmaster.TaskUpdate
-	(*TaskState)(nil),       // 25: ringmaster.TaskState
-	(*BucketWrite)(nil),     // 26: ringmaster.BucketWrite
-	(*Send)(nil),            // 27: ringmaster.Send
-	(*TimerChange)(nil),     // 28: ringmaster.TimerChange
-	(*Timer)(nil),           // 29: ringmaster.Timer
-	(*Emitted)(nil),         // 30: ringmaster.Emitted
-	(*Work)(nil),            // 31: ringmaster.Work
-	(*EventRow)(nil),        // 32: ringmaster.EventRow
-	(*Delivered)(nil),       // 33: ringmaster.Delivered
-	(*StateChange)(nil),     // 34: ringmaster.StateChange
-	(*StateDelta)(nil),      // 35: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 36: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 37: ringmaster.SessionRow
-	(*Answer)(nil),          // 38: ringmaster.Answer
-	(*AppliedRow)(nil),      // 39: ringmaster.AppliedRow
-	(*LogMark)(nil),         // 40: ringmaster.LogMark
-	(*LogSplit)(nil),        // 41: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 42: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 43: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 44: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 45: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 46: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 47: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 48: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 49: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 50: ringmaster.Identity
-	(*Acquaintances)(nil),   // 51: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 52: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 53: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 54: ringmaster.Table
-	(*PausedWork)(nil),      // 55: ringmaster.PausedWork
-	(*Upgrade)(nil),         // 56: ringmaster.Upgrade
-	(*Standing)(nil),        // 57: ringmaster.Standing
-	(*FormerMember)(nil),    // 58: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 59: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 60: ringmaster.Member
-	(*Assignment)(nil),      // 61: ringmaster.Assignment
-	(Abort)(0),              // 62: ringmaster.Abort
-	(*IndexChange)(nil),     // 63: ringmaster.IndexChange
-	(*FeedUpdate)(nil),      // 64: ringmaster.FeedUpdate
-	(*LogPosition)(nil),     // 65: ringmaster.LogPosition
-	(*TaskLabel)(nil),       // 66: ringmaster.TaskLabel
-	(*ActorName)(nil),       // 67: ringmaster.ActorName
-	(*ReadLock)(nil),        // 68: ringmaster.ReadLock
-	(*FeedBacklog)(nil),     // 69: ringmaster.FeedBacklog
+	(TimerPolicy)(0),                // 0: ringmaster.TimerPolicy
+	(StandingState)(0),              // 1: ringmaster.StandingState
+	(*RequestID)(nil),               // 2: ringmaster.RequestID
+	(*TraceContext)(nil),            // 3: ringmaster.TraceContext
+	(*Rejection)(nil),               // 4: ringmaster.Rejection
+	(*Entry)(nil),                   // 5: ringmaster.Entry
+	(*RestoreStep)(nil),             // 6: ringmaster.RestoreStep
+	(*RestoreProgress)(nil),         // 7: ringmaster.RestoreProgress
+	(*RestoredEvents)(nil),          // 8: ringmaster.RestoredEvents
+	(*Turn)(nil),                    // 9: ringmaster.Turn
+	(*LocalPart)(nil),               // 10: ringmaster.LocalPart
+	(*PreparedTurn)(nil),            // 11: ringmaster.PreparedTurn
+	(*AtomicSend)(nil),              // 12: ringmaster.AtomicSend
+	(*Erasure)(nil),                 // 13: ringmaster.Erasure
+	(*ErasedSend)(nil),              // 14: ringmaster.ErasedSend
+	(*Erasures)(nil),                // 15: ringmaster.Erasures
+	(*Purges)(nil),                  // 16: ringmaster.Purges
+	(*PartitionPurge)(nil),          // 17: ringmaster.PartitionPurge
+	(*Cause)(nil),                   // 18: ringmaster.Cause
+	(*Delivery)(nil),                // 19: ringmaster.Delivery
+	(*Compensation)(nil),            // 20: ringmaster.Compensation
+	(*Fired)(nil),                   // 21: ringmaster.Fired
+	(*WorkDone)(nil),                // 22: ringmaster.WorkDone
+	(*TaskReport)(nil),              // 23: ringmaster.TaskReport
+	(*TaskUpdate)(nil),              // 24: ringmaster.TaskUpdate
+	(*TaskState)(nil),               // 25: ringmaster.TaskState
+	(*BucketWrite)(nil),             // 26: ringmaster.BucketWrite
+	(*Send)(nil),                    // 27: ringmaster.Send
+	(*TimerChange)(nil),             // 28: ringmaster.TimerChange
+	(*Timer)(nil),                   // 29: ringmaster.Timer
+	(*Emitted)(nil),                 // 30: ringmaster.Emitted
+	(*Work)(nil),                    // 31: ringmaster.Work
+	(*EventRow)(nil),                // 32: ringmaster.EventRow
+	(*Delivered)(nil),               // 33: ringmaster.Delivered
+	(*StateChange)(nil),             // 34: ringmaster.StateChange
+	(*StateDelta)(nil),              // 35: ringmaster.StateDelta
+	(*ActorRow)(nil),                // 36: ringmaster.ActorRow
+	(*SessionRow)(nil),              // 37: ringmaster.SessionRow
+	(*Answer)(nil),                  // 38: ringmaster.Answer
+	(*AppliedRow)(nil),              // 39: ringmaster.AppliedRow
+	(*LogMark)(nil),                 // 40: ringmaster.LogMark
+	(*LogSplit)(nil),                // 41: ringmaster.LogSplit
+	(*KindVersion)(nil),             // 42: ringmaster.KindVersion
+	(*TruncatedRow)(nil),            // 43: ringmaster.TruncatedRow
+	(*KeptLog)(nil),                 // 44: ringmaster.KeptLog
+	(*ReplicaRow)(nil),              // 45: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),             // 46: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),            // 47: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),           // 48: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),          // 49: ringmaster.ReplicaAddress
+	(*Identity)(nil),                // 50: ringmaster.Identity
+	(*UnconfirmedStarts)(nil),       // 51: ringmaster.UnconfirmedStarts
+	(*Acquaintances)(nil),           // 52: ringmaster.Acquaintances
+	(*Acquaintance)(nil),            // 53: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),           // 54: ringmaster.BootstrapPlan
+	(*Table)(nil),                   // 55: ringmaster.Table
+	(*PausedWork)(nil),              // 56: ringmaster.PausedWork
+	(*Upgrade)(nil),                 // 57: ringmaster.Upgrade
+	(*Standing)(nil),                // 58: ringmaster.Standing
+	(*FormerMember)(nil),            // 59: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),            // 60: ringmaster.ApprovedPlan
+	(*Member)(nil),                  // 61: ringmaster.Member
+	(*Assignment)(nil),              // 62: ringmaster.Assignment
+	(*UnconfirmedStarts_Start)(nil), // 63: ringmaster.UnconfirmedStarts.Start
+	nil,                             // 64: ringmaster.UnconfirmedStarts.Start.TermsEntry
+	(Abort)(0),                      // 65: ringmaster.Abort
+	(*IndexChange)(nil),             // 66: ringmaster.IndexChange
+	(*FeedUpdate)(nil),              // 67: ringmaster.FeedUpdate
+	(*LogPosition)(nil),             // 68: ringmaster.LogPosition
+	(*TaskLabel)(nil),               // 69: ringmaster.TaskLabel
+	(*ActorName)(nil),               // 70: ringmaster.ActorName
+	(*ReadLock)(nil),                // 71: ringmaster.ReadLock
+	(*FeedBacklog)(nil),             // 72: ringmaster.FeedBacklog
 }
 var file_log_proto_depIdxs = []int32{
-	62, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
+	65, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
 	9,  // 1: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	63, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	66, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
 	33, // 3: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 4: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 5: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
@@ -6394,19 +6564,19 @@ var file_log_proto_depIdxs = []int32{
 	31, // 13: ringmaster.Turn.works:type_name -> ringmaster.Work
 	18, // 14: ringmaster.Turn.cause:type_name -> ringmaster.Cause
 	13, // 15: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
-	64, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
+	67, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
 	11, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
-	65, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
+	68, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
 	10, // 19: ringmaster.Turn.local:type_name -> ringmaster.LocalPart
 	27, // 20: ringmaster.LocalPart.sends:type_name -> ringmaster.Send
 	9,  // 21: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
-	66, // 22: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
+	69, // 22: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
 	27, // 23: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
 	2,  // 24: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
 	3,  // 25: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
-	67, // 26: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
+	70, // 26: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
 	27, // 27: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
-	65, // 28: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
+	68, // 28: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
 	4,  // 29: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
 	14, // 30: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
 	14, // 31: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
@@ -6417,7 +6587,7 @@ var file_log_proto_depIdxs = []int32{
 	23, // 36: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
 	24, // 37: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
 	12, // 38: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
-	68, // 39: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
+	71, // 39: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
 	20, // 40: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
 	4,  // 41: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
 	4,  // 42: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
@@ -6442,30 +6612,32 @@ var file_log_proto_depIdxs = []int32{
 	7,  // 61: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
 	41, // 62: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
 	15, // 63: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	69, // 64: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	72, // 64: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
 	40, // 65: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
 	44, // 66: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
 	49, // 67: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
 	49, // 68: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	53, // 69: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	52, // 70: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	54, // 71: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	60, // 72: ringmaster.Table.members:type_name -> ringmaster.Member
-	61, // 73: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	57, // 74: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	58, // 75: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	59, // 76: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	56, // 77: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	55, // 78: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 79: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	61, // 80: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	49, // 81: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	49, // 82: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	83, // [83:83] is the sub-list for method output_type
-	83, // [83:83] is the sub-list for method input_type
-	83, // [83:83] is the sub-list for extension type_name
-	83, // [83:83] is the sub-list for extension extendee
-	0,  // [0:83] is the sub-list for field type_name
+	54, // 69: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	63, // 70: ringmaster.UnconfirmedStarts.starts:type_name -> ringmaster.UnconfirmedStarts.Start
+	53, // 71: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	55, // 72: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	61, // 73: ringmaster.Table.members:type_name -> ringmaster.Member
+	62, // 74: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	58, // 75: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	59, // 76: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	60, // 77: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	57, // 78: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	56, // 79: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 80: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	62, // 81: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	49, // 82: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	49, // 83: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	64, // 84: ringmaster.UnconfirmedStarts.Start.terms:type_name -> ringmaster.UnconfirmedStarts.Start.TermsEntry
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -6499,7 +6671,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   60,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -161,8 +161,13 @@ type Backlog struct {
 	// How far the time of a group is ahead of the clocks, in nanoseconds; the highest of all groups.
 	TimeAhead int64 `protobuf:"varint,161,opt,name=time_ahead,json=timeAhead,proto3" json:"time_ahead,omitempty"`
 	// The number of actors that have waited for a transaction for some seconds, and the oldest of them.
-	LockedActors  uint64         `protobuf:"varint,170,opt,name=locked_actors,json=lockedActors,proto3" json:"locked_actors,omitempty"`
-	Locked        []*LockedActor `protobuf:"bytes,171,rep,name=locked,proto3" json:"locked,omitempty"`
+	LockedActors uint64         `protobuf:"varint,170,opt,name=locked_actors,json=lockedActors,proto3" json:"locked_actors,omitempty"`
+	Locked       []*LockedActor `protobuf:"bytes,171,rep,name=locked,proto3" json:"locked,omitempty"`
+	// The number of topics that refuse publishers, and the first few names, sorted.
+	FullTopics     uint64   `protobuf:"varint,220,opt,name=full_topics,json=fullTopics,proto3" json:"full_topics,omitempty"`
+	FullTopicNames []string `protobuf:"bytes,221,rep,name=full_topic_names,json=fullTopicNames,proto3" json:"full_topic_names,omitempty"`
+	// The most messages that a topic keeps for its subscribers.
+	TopicLag      uint64 `protobuf:"varint,222,opt,name=topic_lag,json=topicLag,proto3" json:"topic_lag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,6 +291,27 @@ func (x *Backlog) GetLocked() []*LockedActor {
 		return x.Locked
 	}
 	return nil
+}
+
+func (x *Backlog) GetFullTopics() uint64 {
+	if x != nil {
+		return x.FullTopics
+	}
+	return 0
+}
+
+func (x *Backlog) GetFullTopicNames() []string {
+	if x != nil {
+		return x.FullTopicNames
+	}
+	return nil
+}
+
+func (x *Backlog) GetTopicLag() uint64 {
+	if x != nil {
+		return x.TopicLag
+	}
+	return 0
 }
 
 // NewerActors are actors that their master refuses, because a newer version of their behavior
@@ -964,7 +990,7 @@ var File_ringmaster_backlog_proto protoreflect.FileDescriptor
 const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\n" +
 	"\x18ringmaster_backlog.proto\x12\n" +
-	"ringmaster\x1a\x1cringmaster_transaction.proto\"\x82\x04\n" +
+	"ringmaster\x1a\x1cringmaster_transaction.proto\"\xed\x04\n" +
 	"\aBacklog\x12%\n" +
 	"\x0efailing_timers\x18\x01 \x01(\x04R\rfailingTimers\x12#\n" +
 	"\rfailing_sends\x18\x02 \x01(\x04R\ffailingSends\x12#\n" +
@@ -979,7 +1005,11 @@ const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\n" +
 	"time_ahead\x18\xa1\x01 \x01(\x03R\ttimeAhead\x12$\n" +
 	"\rlocked_actors\x18\xaa\x01 \x01(\x04R\flockedActors\x120\n" +
-	"\x06locked\x18\xab\x01 \x03(\v2\x17.ringmaster.LockedActorR\x06locked\"k\n" +
+	"\x06locked\x18\xab\x01 \x03(\v2\x17.ringmaster.LockedActorR\x06locked\x12 \n" +
+	"\vfull_topics\x18\xdc\x01 \x01(\x04R\n" +
+	"fullTopics\x12)\n" +
+	"\x10full_topic_names\x18\xdd\x01 \x03(\tR\x0efullTopicNames\x12\x1c\n" +
+	"\ttopic_lag\x18\xde\x01 \x01(\x04R\btopicLag\"k\n" +
 	"\vNewerActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\x04R\awritten\x12\x18\n" +

@@ -1638,9 +1638,11 @@ func (x *FoundActor) GetActor() *ListedActor {
 
 // ReadActor requests the committed state of an actor.
 type ReadActor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key   string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// Asks for ActorState.related. Only nodes may set it, because the answer names actors of other kinds.
+	Related       bool `protobuf:"varint,220,opt,name=related,proto3" json:"related,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1689,6 +1691,13 @@ func (x *ReadActor) GetKey() string {
 	return ""
 }
 
+func (x *ReadActor) GetRelated() bool {
+	if x != nil {
+		return x.Related
+	}
+	return false
+}
+
 // ActorState answers ReadActor.
 type ActorState struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1702,7 +1711,9 @@ type ActorState struct {
 	Sends *PendingSends `protobuf:"bytes,6,opt,name=sends,proto3" json:"sends,omitempty"`
 	// Set while the actor waits for a transaction, whose effects the other fields lack. Absent in the
 	// answer of a slave.
-	Locked        *LockedActor `protobuf:"bytes,160,opt,name=locked,proto3" json:"locked,omitempty"`
+	Locked *LockedActor `protobuf:"bytes,160,opt,name=locked,proto3" json:"locked,omitempty"`
+	// The first entries of its topics, watches, watchers and members.
+	Related       []*Related `protobuf:"bytes,220,rep,name=related,proto3" json:"related,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1786,6 +1797,93 @@ func (x *ActorState) GetLocked() *LockedActor {
 	return nil
 }
 
+func (x *ActorState) GetRelated() []*Related {
+	if x != nil {
+		return x.Related
+	}
+	return nil
+}
+
+// Related is the other end of a subscription, a watch or a membership.
+type Related struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reserved bucket that has the entry, and the entry's key: a topic, KIND/KEY or a member's ID.
+	Bucket string `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
+	Name   string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// See Relation.
+	Method string `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	// See PresenceMember.
+	Caller        string `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`
+	Since         int64  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Related) Reset() {
+	*x = Related{}
+	mi := &file_wire_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Related) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Related) ProtoMessage() {}
+
+func (x *Related) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Related.ProtoReflect.Descriptor instead.
+func (*Related) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Related) GetBucket() string {
+	if x != nil {
+		return x.Bucket
+	}
+	return ""
+}
+
+func (x *Related) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Related) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Related) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *Related) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 // PendingSends are the sends of an actor that their receivers do not have yet.
 type PendingSends struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1798,7 +1896,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1908,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1921,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1858,7 +1956,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1870,7 +1968,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1883,7 +1981,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1940,7 +2038,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2050,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2063,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -2017,7 +2115,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2029,7 +2127,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2140,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -2126,7 +2224,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2138,7 +2236,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2151,7 +2249,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -2188,7 +2286,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2298,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2311,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -2271,7 +2369,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2381,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +2394,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -2337,7 +2435,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2447,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2460,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2403,7 +2501,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2513,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2526,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2526,7 +2624,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2636,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2649,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2732,7 +2830,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2842,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2855,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2779,7 +2877,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2889,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2902,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2838,7 +2936,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2948,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2961,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2929,7 +3027,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3039,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3052,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -3031,7 +3129,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3141,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3154,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -3183,7 +3281,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3293,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3306,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Row) GetKey() []byte {
@@ -3245,7 +3343,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3355,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3368,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -3342,7 +3440,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3452,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3465,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3488,7 +3586,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3500,7 +3598,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3513,7 +3611,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3762,7 +3860,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3774,7 +3872,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3787,7 +3885,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3850,7 +3948,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +3960,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +3973,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3940,7 +4038,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4050,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4063,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -4016,7 +4114,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4028,7 +4126,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4041,7 +4139,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -4073,14 +4171,16 @@ type MemoryAsk struct {
 	Boot    uint64                 `protobuf:"varint,2,opt,name=boot,proto3" json:"boot,omitempty"`
 	// The current process of the sender; see RaftBatch.life. Its own activity does not
 	// count.
-	Life          uint64 `protobuf:"fixed64,3,opt,name=life,proto3" json:"life,omitempty"`
+	Life uint64 `protobuf:"fixed64,3,opt,name=life,proto3" json:"life,omitempty"`
+	// The sender stops, because it has taken writes on older data than the receiver has seen.
+	Conflict      bool `protobuf:"varint,220,opt,name=conflict,proto3" json:"conflict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4092,7 +4192,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4205,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -4129,6 +4229,13 @@ func (x *MemoryAsk) GetLife() uint64 {
 	return 0
 }
 
+func (x *MemoryAsk) GetConflict() bool {
+	if x != nil {
+		return x.Conflict
+	}
+	return false
+}
+
 // MemoryAnswer is a node's record of another.
 type MemoryAnswer struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4145,13 +4252,19 @@ type MemoryAnswer struct {
 	// The node's newest boot in the ring's table, and its process; see Member.
 	RegisteredBoot uint64 `protobuf:"varint,7,opt,name=registered_boot,json=registeredBoot,proto3" json:"registered_boot,omitempty"`
 	RegisteredLife uint64 `protobuf:"fixed64,8,opt,name=registered_life,json=registeredLife,proto3" json:"registered_life,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The boot that reported synced; 0: unknown.
+	SyncedBoot uint64 `protobuf:"varint,220,opt,name=synced_boot,json=syncedBoot,proto3" json:"synced_boot,omitempty"`
+	// The asking node has reported MemoryAsk.conflict.
+	Conflict bool `protobuf:"varint,221,opt,name=conflict,proto3" json:"conflict,omitempty"`
+	// FormerMember.since; 0: unknown.
+	FormerSince   int64 `protobuf:"varint,222,opt,name=former_since,json=formerSince,proto3" json:"former_since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4163,7 +4276,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4176,7 +4289,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -4235,6 +4348,27 @@ func (x *MemoryAnswer) GetRegisteredLife() uint64 {
 	return 0
 }
 
+func (x *MemoryAnswer) GetSyncedBoot() uint64 {
+	if x != nil {
+		return x.SyncedBoot
+	}
+	return 0
+}
+
+func (x *MemoryAnswer) GetConflict() bool {
+	if x != nil {
+		return x.Conflict
+	}
+	return false
+}
+
+func (x *MemoryAnswer) GetFormerSince() int64 {
+	if x != nil {
+		return x.FormerSince
+	}
+	return 0
+}
+
 // OwnerAsk requests the ring owner's view. Other nodes answer that they are not the
 // owner.
 type OwnerAsk struct {
@@ -4251,7 +4385,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4397,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4410,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -4333,7 +4467,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4345,7 +4479,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4358,7 +4492,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4481,7 +4615,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4493,7 +4627,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4506,7 +4640,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4578,7 +4712,7 @@ type ZoneHealth struct {
 
 func (x *ZoneHealth) Reset() {
 	*x = ZoneHealth{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4590,7 +4724,7 @@ func (x *ZoneHealth) String() string {
 func (*ZoneHealth) ProtoMessage() {}
 
 func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4603,7 +4737,7 @@ func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ZoneHealth.ProtoReflect.Descriptor instead.
 func (*ZoneHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ZoneHealth) GetName() string {
@@ -4639,7 +4773,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4651,7 +4785,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4664,7 +4798,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4730,7 +4864,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4742,7 +4876,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4755,7 +4889,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4833,7 +4967,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4845,7 +4979,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4858,7 +4992,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4942,7 +5076,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4954,7 +5088,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4967,7 +5101,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -5039,7 +5173,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5185,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5198,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -5143,7 +5277,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5155,7 +5289,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5168,7 +5302,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -5239,7 +5373,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5251,7 +5385,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5264,7 +5398,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -5302,7 +5436,7 @@ type TableChange struct {
 
 func (x *TableChange) Reset() {
 	*x = TableChange{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5448,7 @@ func (x *TableChange) String() string {
 func (*TableChange) ProtoMessage() {}
 
 func (x *TableChange) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5461,7 @@ func (x *TableChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
 func (*TableChange) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TableChange) GetBaseEpoch() uint64 {
@@ -5389,7 +5523,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5535,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5548,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -5435,7 +5569,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5447,7 +5581,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5460,7 +5594,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -5487,7 +5621,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5633,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5646,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5541,7 +5675,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +5687,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +5700,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5624,7 +5758,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5636,7 +5770,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5649,7 +5783,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{58}
+	return file_wire_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5685,7 +5819,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5697,7 +5831,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5710,7 +5844,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{59}
+	return file_wire_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5730,7 +5864,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5742,7 +5876,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5755,7 +5889,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{60}
+	return file_wire_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5783,7 +5917,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5795,7 +5929,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5808,7 +5942,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{61}
+	return file_wire_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5850,7 +5984,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[62]
+	mi := &file_wire_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5862,7 +5996,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[62]
+	mi := &file_wire_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5875,7 +6009,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{62}
+	return file_wire_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -6010,10 +6144,11 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"FoundActor\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
-	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"1\n" +
+	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"L\n" +
 	"\tReadActor\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
-	"\x03key\x18\x02 \x01(\tR\x03key\"\xac\x02\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x19\n" +
+	"\arelated\x18\xdc\x01 \x01(\bR\arelated\"\xdc\x02\n" +
 	"\n" +
 	"ActorState\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12\x18\n" +
@@ -6022,7 +6157,14 @@ const file_wire_proto_rawDesc = "" +
 	"\x06timers\x18\x04 \x03(\v2\x17.ringmaster.TimerChangeR\x06timers\x120\n" +
 	"\abuckets\x18\x05 \x03(\v2\x16.ringmaster.BucketSizeR\abuckets\x12.\n" +
 	"\x05sends\x18\x06 \x01(\v2\x18.ringmaster.PendingSendsR\x05sends\x120\n" +
-	"\x06locked\x18\xa0\x01 \x01(\v2\x17.ringmaster.LockedActorR\x06locked\"S\n" +
+	"\x06locked\x18\xa0\x01 \x01(\v2\x17.ringmaster.LockedActorR\x06locked\x12.\n" +
+	"\arelated\x18\xdc\x01 \x03(\v2\x13.ringmaster.RelatedR\arelated\"{\n" +
+	"\aRelated\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06method\x18\x03 \x01(\tR\x06method\x12\x16\n" +
+	"\x06caller\x18\x04 \x01(\tR\x06caller\x12\x14\n" +
+	"\x05since\x18\x05 \x01(\x03R\x05since\"S\n" +
 	"\fPendingSends\x12-\n" +
 	"\x05sends\x18\x01 \x03(\v2\x17.ringmaster.PendingSendR\x05sends\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\"\x95\x01\n" +
@@ -6233,11 +6375,12 @@ const file_wire_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x02 \x01(\x04R\treplicaId\x12\x12\n" +
-	"\x04term\x18\x03 \x01(\x04R\x04term\"N\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\"k\n" +
 	"\tMemoryAsk\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\tR\astoreId\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x12\n" +
-	"\x04life\x18\x03 \x01(\x06R\x04life\"\xe9\x01\n" +
+	"\x04life\x18\x03 \x01(\x06R\x04life\x12\x1b\n" +
+	"\bconflict\x18\xdc\x01 \x01(\bR\bconflict\"\xcc\x02\n" +
 	"\fMemoryAnswer\x12\x19\n" +
 	"\bstore_id\x18\x01 \x01(\tR\astoreId\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x16\n" +
@@ -6246,7 +6389,11 @@ const file_wire_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x12\n" +
 	"\x04life\x18\x06 \x01(\x06R\x04life\x12'\n" +
 	"\x0fregistered_boot\x18\a \x01(\x04R\x0eregisteredBoot\x12'\n" +
-	"\x0fregistered_life\x18\b \x01(\x06R\x0eregisteredLife\"F\n" +
+	"\x0fregistered_life\x18\b \x01(\x06R\x0eregisteredLife\x12 \n" +
+	"\vsynced_boot\x18\xdc\x01 \x01(\x04R\n" +
+	"syncedBoot\x12\x1b\n" +
+	"\bconflict\x18\xdd\x01 \x01(\bR\bconflict\x12\"\n" +
+	"\fformer_since\x18\xde\x01 \x01(\x03R\vformerSince\"F\n" +
 	"\bOwnerAsk\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\bR\x04plan\x12\x16\n" +
@@ -6419,7 +6566,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -6440,177 +6587,179 @@ var file_wire_proto_goTypes = []any{
 	(*FoundActor)(nil),         // 16: ringmaster.FoundActor
 	(*ReadActor)(nil),          // 17: ringmaster.ReadActor
 	(*ActorState)(nil),         // 18: ringmaster.ActorState
-	(*PendingSends)(nil),       // 19: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 20: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 21: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 22: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 23: ringmaster.EventPosition
-	(*EventList)(nil),          // 24: ringmaster.EventList
-	(*Event)(nil),              // 25: ringmaster.Event
-	(*AskOutcome)(nil),         // 26: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 27: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 28: ringmaster.Reply
-	(*CallBatch)(nil),          // 29: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 30: ringmaster.ReplyBatch
-	(*Route)(nil),              // 31: ringmaster.Route
-	(*RaftBatch)(nil),          // 32: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 33: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 34: ringmaster.Row
-	(*SnapshotAck)(nil),        // 35: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 36: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 37: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 38: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 39: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 40: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 41: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 42: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 43: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 44: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 45: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 46: ringmaster.ClusterHealth
-	(*ZoneHealth)(nil),         // 47: ringmaster.ZoneHealth
-	(*JoiningNode)(nil),        // 48: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 49: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 50: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 51: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 52: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 53: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 54: ringmaster.TableUpdate
-	(*TableChange)(nil),        // 55: ringmaster.TableChange
-	(*TableRequest)(nil),       // 56: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 57: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 58: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 59: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 60: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 61: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 62: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 63: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 64: ringmaster.Mastership
-	(*RequestID)(nil),          // 65: ringmaster.RequestID
-	(*Cause)(nil),              // 66: ringmaster.Cause
-	(*TraceContext)(nil),       // 67: ringmaster.TraceContext
-	(*FindActors)(nil),         // 68: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 69: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 70: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 71: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 72: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 73: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 74: ringmaster.ReadUnlock
-	(*EnterGate)(nil),          // 75: ringmaster.EnterGate
-	(*LeaveGate)(nil),          // 76: ringmaster.LeaveGate
-	(*IndexStatus)(nil),        // 77: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 78: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 79: ringmaster.LockedActor
-	(*EventRow)(nil),           // 80: ringmaster.EventRow
-	(*Rejection)(nil),          // 81: ringmaster.Rejection
-	(*Member)(nil),             // 82: ringmaster.Member
-	(*AppliedRow)(nil),         // 83: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 84: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 85: ringmaster.DamageReport
-	(*Backlog)(nil),            // 86: ringmaster.Backlog
-	(*ContendedActor)(nil),     // 87: ringmaster.ContendedActor
-	(*TransactionCounts)(nil),  // 88: ringmaster.TransactionCounts
-	(*Assignment)(nil),         // 89: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 90: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 91: ringmaster.StandingState
-	(*Table)(nil),              // 92: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 93: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 94: ringmaster.Purges
-	(*CrashRecords)(nil),       // 95: ringmaster.CrashRecords
+	(*Related)(nil),            // 19: ringmaster.Related
+	(*PendingSends)(nil),       // 20: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 21: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 22: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 23: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 24: ringmaster.EventPosition
+	(*EventList)(nil),          // 25: ringmaster.EventList
+	(*Event)(nil),              // 26: ringmaster.Event
+	(*AskOutcome)(nil),         // 27: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 28: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 29: ringmaster.Reply
+	(*CallBatch)(nil),          // 30: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 31: ringmaster.ReplyBatch
+	(*Route)(nil),              // 32: ringmaster.Route
+	(*RaftBatch)(nil),          // 33: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 34: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 35: ringmaster.Row
+	(*SnapshotAck)(nil),        // 36: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 37: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 38: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 39: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 40: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 41: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 42: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 43: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 44: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 45: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 46: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 47: ringmaster.ClusterHealth
+	(*ZoneHealth)(nil),         // 48: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 49: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 50: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 51: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 52: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 53: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 54: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 55: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 56: ringmaster.TableChange
+	(*TableRequest)(nil),       // 57: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 58: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 59: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 60: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 61: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 62: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 63: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 64: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 65: ringmaster.Mastership
+	(*RequestID)(nil),          // 66: ringmaster.RequestID
+	(*Cause)(nil),              // 67: ringmaster.Cause
+	(*TraceContext)(nil),       // 68: ringmaster.TraceContext
+	(*FindActors)(nil),         // 69: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 70: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 71: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 72: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 73: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 74: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 75: ringmaster.ReadUnlock
+	(*EnterGate)(nil),          // 76: ringmaster.EnterGate
+	(*LeaveGate)(nil),          // 77: ringmaster.LeaveGate
+	(*IndexStatus)(nil),        // 78: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 79: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 80: ringmaster.LockedActor
+	(*EventRow)(nil),           // 81: ringmaster.EventRow
+	(*Rejection)(nil),          // 82: ringmaster.Rejection
+	(*Member)(nil),             // 83: ringmaster.Member
+	(*AppliedRow)(nil),         // 84: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 85: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 86: ringmaster.DamageReport
+	(*Backlog)(nil),            // 87: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 88: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 89: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 90: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 91: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 92: ringmaster.StandingState
+	(*Table)(nil),              // 93: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 94: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 95: ringmaster.Purges
+	(*CrashRecords)(nil),       // 96: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	65, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	66, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	66, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	67, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	7,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	67, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	68, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	6,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
 	5,  // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
 	11, // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	68, // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	69, // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	69, // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	70, // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
 	12, // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
 	17, // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	22, // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	26, // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	70, // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	23, // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	27, // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	71, // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
 	10, // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	71, // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	72, // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	73, // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	74, // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	72, // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	73, // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	74, // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	75, // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
 	8,  // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
-	75, // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
-	76, // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
-	65, // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
-	28, // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	76, // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
+	77, // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
+	66, // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
+	29, // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
 	11, // 26: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	68, // 27: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	69, // 27: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
 	14, // 28: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	77, // 29: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	78, // 29: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
 	16, // 30: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
 	15, // 31: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
 	14, // 32: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	78, // 33: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	21, // 34: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	19, // 35: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	79, // 36: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	20, // 37: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	23, // 38: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	25, // 39: ringmaster.EventList.events:type_name -> ringmaster.Event
-	23, // 40: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	23, // 41: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	80, // 42: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	65, // 43: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 44: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	81, // 45: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 46: ringmaster.Reply.code:type_name -> ringmaster.Code
-	81, // 47: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 48: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	28, // 49: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	31, // 50: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	82, // 51: ringmaster.Route.members:type_name -> ringmaster.Member
-	34, // 52: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	83, // 53: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	84, // 54: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	82, // 55: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	37, // 56: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	85, // 57: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	53, // 58: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	39, // 59: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	38, // 60: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	86, // 61: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	87, // 62: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
-	88, // 63: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
-	51, // 64: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	52, // 65: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	89, // 66: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	46, // 67: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	48, // 68: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	49, // 69: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	50, // 70: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	86, // 71: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	48, // 72: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	47, // 73: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	85, // 74: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	90, // 75: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	90, // 76: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	39, // 77: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	91, // 78: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	92, // 79: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	55, // 80: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	92, // 81: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	93, // 82: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	93, // 83: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	64, // 84: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	94, // 85: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	95, // 86: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	87, // [87:87] is the sub-list for method output_type
-	87, // [87:87] is the sub-list for method input_type
-	87, // [87:87] is the sub-list for extension type_name
-	87, // [87:87] is the sub-list for extension extendee
-	0,  // [0:87] is the sub-list for field type_name
+	79, // 33: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	22, // 34: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	20, // 35: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	80, // 36: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	19, // 37: ringmaster.ActorState.related:type_name -> ringmaster.Related
+	21, // 38: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	24, // 39: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	26, // 40: ringmaster.EventList.events:type_name -> ringmaster.Event
+	24, // 41: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	24, // 42: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	81, // 43: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	66, // 44: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 45: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	82, // 46: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 47: ringmaster.Reply.code:type_name -> ringmaster.Code
+	82, // 48: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 49: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	29, // 50: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	32, // 51: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	83, // 52: ringmaster.Route.members:type_name -> ringmaster.Member
+	35, // 53: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	84, // 54: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	85, // 55: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	83, // 56: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	38, // 57: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	86, // 58: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	54, // 59: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	40, // 60: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	39, // 61: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	87, // 62: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	88, // 63: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	89, // 64: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	52, // 65: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	53, // 66: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	90, // 67: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	47, // 68: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	49, // 69: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	50, // 70: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	51, // 71: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	87, // 72: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	49, // 73: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	48, // 74: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	86, // 75: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	91, // 76: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	91, // 77: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	40, // 78: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	92, // 79: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	93, // 80: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	56, // 81: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	93, // 82: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	94, // 83: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	94, // 84: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	65, // 85: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	95, // 86: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	96, // 87: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	88, // [88:88] is the sub-list for method output_type
+	88, // [88:88] is the sub-list for method input_type
+	88, // [88:88] is the sub-list for extension type_name
+	88, // [88:88] is the sub-list for extension extendee
+	0,  // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6653,7 +6802,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   63,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
