@@ -44,7 +44,8 @@ func Export(env *cli.Env) *cobra.Command {
 		Long: `Writes the actors of a kind as they are at one point in time, sorted by key,
 to FILE or to standard output. The source is the running cluster, whose
 masters pause briefly as for a backup, or the backup in --backup. The export
-has each transaction wholly or not at all.
+has each transaction wholly or not at all. With --partial, --backup also takes
+a directory that a node has set aside, which gives no such guarantee.
 
 The default format has one line of JSON for each actor and bucket entry. CSV
 has only the states, and is safe to open in a spreadsheet. A FILE that ends in
@@ -125,7 +126,9 @@ func (e *export) run(ctx context.Context) error {
 	}
 	defer data.Close()
 	read := e.readCluster
-	if e.backup != "" {
+	if isStore(e.backup) {
+		read = e.readStore
+	} else if e.backup != "" {
 		read = e.readBackup
 	}
 	types, at, err := read(ctx, data)
@@ -194,7 +197,19 @@ func (e *export) fetchTypes(ctx context.Context) (*actordata.Types, error) {
 	return actordata.FetchTypes(ctx, nodes, e.kind, e.env.Behavior(e.kind))
 }
 
-// readBackup needs a cluster only if this program lacks the kind.
+// offlineTypes needs a cluster only if this program lacks the kind.
+func (e *export) offlineTypes(ctx context.Context) (*actordata.Types, error) {
+	if own := e.env.Behavior(e.kind); own != nil {
+		return actordata.TypesOf(own)
+	}
+	types, err := e.fetchTypes(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, "+
+			"or set --addr to a node that does: %w", e.kind, err)
+	}
+	return types, nil
+}
+
 func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (types *actordata.Types, at string, err error) {
 	defer e.source.Close()
 	e.source.Only.Kind = e.kind
@@ -208,15 +223,7 @@ func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (type
 	if err := errors.Join(checkBackupHas(m, e.kind), checkLost(e.env, m.GetLost(), e.partial), skipped); err != nil {
 		return nil, "", err
 	}
-	if own := e.env.Behavior(e.kind); own != nil {
-		types, err = actordata.TypesOf(own)
-	} else {
-		types, err = e.fetchTypes(ctx)
-		if err != nil {
-			err = fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, "+
-				"or set --addr to a node that does: %w", e.kind, err)
-		}
-	}
+	types, err = e.offlineTypes(ctx)
 	if err != nil {
 		return nil, "", err
 	}
