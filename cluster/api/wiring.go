@@ -180,7 +180,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	s.router.outcomes = outcomes
 	s.router.actors = &calls.Actors{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
-		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
+		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes, Callers: p.callers,
 		Subscribers: subscribers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
 		Lists: &calls.Lists{
 			Engine: cfg.Engine, Reader: p.reader, Questions: p.questions, Names: p.names, Parser: parser, Callers: p.callers,

@@ -31,6 +31,27 @@ type ActorView struct {
 	// Locked is set while the actor waits for a transaction, whose effects the other fields lack. It is absent if a
 	// slave answered.
 	Locked *LockedActor `json:"locked,omitempty"`
+	// Each of these lists has at most 100 entries, and none of kinds that the client may not see. Buckets counts all entries,
+	// as ~topics, ~watched, ~watchers and ~members. End users get none of the lists.
+	Topics   []RelationView    `json:"topics,omitempty"`
+	Watches  []RelationView    `json:"watches,omitempty"`
+	Watchers []RelationView    `json:"watchers,omitempty"`
+	Members  []ActorMemberView `json:"members,omitempty"`
+}
+
+// RelationView is the other end of a subscription or a watch.
+type RelationView struct {
+	// Name is the name of a topic, or KIND/KEY.
+	Name string `json:"name"`
+	// Method is the subscriber's or the watcher's command.
+	Method string `json:"method"`
+}
+
+// ActorMemberView is a client that has joined an actor.
+type ActorMemberView struct {
+	ID     string    `json:"id"`
+	Caller string    `json:"caller,omitempty"`
+	Since  time.Time `json:"since"`
 }
 
 // SendView is a pending send.

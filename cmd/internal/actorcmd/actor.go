@@ -40,7 +40,8 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "inspect KIND/KEY",
 		Short: "Show an actor's committed state, timers, buckets, sends and tasks",
-		Long:  "Shows the committed state of an actor without activating it.",
+		Long: `Shows the committed state of an actor without activating it. It also names the
+first 100 of its topics, watched actors, watchers and members.`,
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect " +
 			"counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
 		Args: cli.Between(1, 1, "one actor, KIND/KEY"),
@@ -117,18 +118,8 @@ func actorText(p *term.Page, actor *apitypes.ActorView) {
 		p.Linef("")
 		p.Table([]string{"TIMER", "DUE", "METHOD", "EVERY", "MISSED", "REQUEST"}, rows)
 	}
-	if len(actor.Buckets) > 0 {
-		var rows [][]string
-		for _, b := range actor.Buckets {
-			entries := strconv.FormatUint(b.Entries, 10)
-			if b.More {
-				entries = "more than " + entries
-			}
-			rows = append(rows, []string{b.Bucket, entries})
-		}
-		p.Linef("")
-		p.Table([]string{"BUCKET", "ENTRIES"}, rows)
-	}
+	bucketsText(p, actor.Buckets)
+	relationsText(p, actor)
 	if len(actor.Sends) > 0 {
 		var rows [][]string
 		for _, s := range actor.Sends {

@@ -39,8 +39,12 @@ func readActor(pt *apply.Partition, id actors.ActorID, budget *shared.Budget) (*
 }
 
 // inspect is readActor with what only the master knows, unless any replica may answer.
-func (r *Reader) inspect(pt *apply.Partition, id actors.ActorID, anywhere bool) (*messages.ActorState, error) {
+func (r *Reader) inspect(pt *apply.Partition, ask *messages.ReadActor, anywhere bool) (*messages.ActorState, error) {
+	id := actors.ActorID{Kind: ask.GetKind(), Key: ask.GetKey()}
 	state, err := readActor(pt, id, r.env.Budget())
+	if err == nil && ask.GetRelated() && len(state.GetBuckets()) > 0 {
+		state.Related, err = readRelated(pt.Buckets(id))
+	}
 	if r.master == nil || anywhere {
 		return state, err
 	}

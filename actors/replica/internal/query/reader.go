@@ -144,7 +144,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	case q.GetErasures() != nil:
 		answer = r.state.Erasures(pt)
 	case q.GetRead() != nil:
-		answer, err = r.inspect(pt, actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}, anywhere)
+		answer, err = r.inspect(pt, q.GetRead(), anywhere)
 	default:
 		var list *messages.EventList
 		list, err = r.events.read(pt, q.GetWatch(), r.master != nil)

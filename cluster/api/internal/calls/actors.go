@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
@@ -27,6 +28,7 @@ type Actors struct {
 	Watches     *streams.Watches
 	Names       *httpio.Names
 	Parser      Parser
+	Callers     auth.Callers
 	Lists       *Lists
 	Forwarder   *Forwarder
 	Subscribers *Subscribers

@@ -26,7 +26,7 @@ func (a *Actors) serveRead(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
-	state, reply, err := a.Reader.Actor(r.Context(), id, read, timeout)
+	state, reply, err := withRelated(a.Reader).Actor(r.Context(), id, read, timeout)
 	if err != nil {
 		httpio.Error(w, err, a.Names)
 		return
@@ -36,7 +36,9 @@ func (a *Actors) serveRead(w http.ResponseWriter, r *http.Request, path *actorPa
 		return
 	}
 	w.Header().Set(apitypes.HeaderVersion, strconv.FormatUint(state.GetVersion(), 10))
-	httpio.WriteJSON(w, http.StatusOK, actorView(path.kind, id, reply.GetPartition(), state))
+	view := actorView(path.kind, id, reply.GetPartition(), state)
+	addRelated(view, state.GetRelated(), a.Callers.Of(r.Context()).Identity)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // actorView converts the stored state of an actor.

@@ -167,6 +167,9 @@ func namesActor(c *messages.Call) bool {
 // checkQuestion returns the reply to an invalid question to a partition, else nil. The
 // system partition answers no questions.
 func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *messages.Reply {
+	if read := c.GetQuestion().GetRead(); read != nil {
+		read.Related = false // a link passes answers on without filtering them by kind
+	}
 	kind, key, ok := dispatch.ActorOf(c.GetQuestion())
 	if q, isOutcome := c.GetQuestion().GetQuestion().(*messages.Question_Outcome); isOutcome {
 		id := q.Outcome.GetRequest()
