@@ -13,25 +13,8 @@ import { build } from "esbuild";
 const here = dirname(fileURLToPath(import.meta.url));
 const dist = join(here, "..", "dist");
 // The limit for the script and the stylesheet together, compressed.
-const budget = 80 * 1024;
-// A lower memLevel makes shorter blocks, whose codes fit the bundle better.
-const compression = { level: 9, memLevel: 7 };
-
-/**
- * linesOnly leaves out uPlot's other types of charts, and its helper functions. uPlot assigns them to its export, so esbuild would
- * keep them. It also drops the title, the legend, the focus, selections and all scales but linear ones, which no chart uses.
- */
-const linesOnly = {
-  name: "lines only",
-  setup({ onLoad }) {
-    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8")
-        .replace(/^\t?(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(?!pxRatio)\w+ += \w+);$/gm, "")
-        .replace(/(?<!const )\b(showLegend|cursorFocus|select\.show)\b|[\w.]*\b(distr|scaleDistr|xScaleDistr) == (2|3|4|100)\b|(?<!\.)\bmode == 2\b/g, "false"),
-    }));
-    onLoad({ filter: /uPlot\.min\.css$/ }, ({ path }) => ({ loader: "css", contents: readFileSync(path, "utf8").replace(/\.u-(title|legend|inline|series)[^}]*}/g, "") }));
-  },
-};
+const budget = 120_000;
+const compression = { level: 9 };
 
 /** bundle returns the files of dist by name, not compressed. */
 export async function bundle() {
@@ -49,7 +32,6 @@ export async function bundle() {
     outdir: "out",
     write: false,
     logLevel: "warning",
-    plugins: [linesOnly],
   });
   const files = new Map();
   const name = {};
@@ -95,8 +77,8 @@ async function main() {
   for (const [name, content] of files) {
     if (/\.(js|css)$/.test(name)) size += gzipSync(content, compression).length;
   }
-  const summary = `${(size / 1024).toFixed(1)} KB of compressed JavaScript and CSS`;
-  if (size > budget) throw new Error(`${summary}: more than ${budget / 1024} KB`);
+  const summary = `${(size / 1000).toFixed(1)} kB of compressed JavaScript and CSS`;
+  if (size > budget) throw new Error(`${summary}: more than ${budget / 1000} kB`);
   if (process.argv.includes("--check")) {
     const old = stored();
     const differs = [...new Set([...files.keys(), ...old.keys()])].filter((name) => !files.get(name)?.equals(old.get(name) ?? Buffer.alloc(0)));

@@ -120,6 +120,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
       return answer(res, 200, { message: `${third}: ${member.fault || "healed"}` });
     }
     if (first === "workflows") return answer(res, 200, { node: node.name, workflows: [] });
+    if (first === "topics") return topics(res, url);
     if (first === "tasks") return tasks(res, url);
     if (first === "failing") return failing(res, url, second);
     if (first === "actors") return actors(res, req, url, { kind: second, key: third, method: fourth, body });
@@ -142,6 +143,12 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     const retry = state === "retrying" && { attempt: 3, failures: 3, retry_at: new Date(Date.now() + 3_600_000).toISOString(), last_error: `the provider refuses ${key}` };
     return { id: `task-${i}`, actor: `counter/${key}`, name: i % 3 ? "Charge" : "Notify", label: i % 5 ? undefined : key, state, node: `n${(i % 3) + 1}`, attempt: state === "waiting" ? 0 : 1, since: iso(), ...retry };
   });
+  const topics = (res, url) => {
+    const topic = { name: "news/orders", subscribers: 2, behind: 2, published: 5200, stored: 1100, full: true };
+    const subscribers = [{ actor: "counter/bob", method: "Hear", lag: 1100, lag_ms: 93_000 }, { actor: "counter/alice", method: "Hear", lag: 1024, lag_ms: 81_000 }];
+    return answer(res, 200, { topics: [topic], total: 1, subscribers: url.searchParams.get("name") === topic.name ? subscribers : undefined });
+  };
+
   const tasks = (res, url) => {
     const fits = (name, value) => (url.searchParams.get(name) ?? value) === value;
     const list = open.filter((t) => fits("kind", "counter") && fits("key", t.actor.slice("counter/".length)) && fits("name", t.name) && fits("state", t.state));
@@ -176,7 +183,10 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     if (!counters.has(key) && !keys.includes(key)) return problem(res, 404, "not_found", `there is no ${kind} with this key`);
     return answer(res, 200, {
       kind, key, partition: 29, version: 42, behavior_version: 1, state_bytes: 64, state: { value: String(counters.get(key) ?? 0), note: "<script>alert(1)</script>" },
-      timers: [{ name: "reminder", due: new Date(Date.now() + 6e4).toISOString(), method: "Remind", every: "1m0s" }], buckets: [{ bucket: "orders", entries: 1200, more: true }],
+      timers: [{ name: "reminder", due: new Date(Date.now() + 6e4).toISOString(), method: "Remind", every: "1m0s" }],
+      buckets: [{ bucket: "orders", entries: 1200, more: true }, { bucket: "~watched", entries: 140, more: false }],
+      topics: [{ name: "news/orders", method: "Hear" }], watches: [{ name: "counter/alice", method: "Noticed" }], watchers: [{ name: "counter/bob", method: "Noticed" }],
+      members: [{ id: "5QJ2K7XW", caller: "<b>ann</b>", since: iso() }],
       sends: [{ to: "account/bob", method: "Deposit", attempts: 3, since: iso(), error: "n3 is unreachable" }],
       locked: key === "bob" ? { method: "Pay", waits_for: "account/bob", waits_for_partition: 12, since: iso(), error: "partition 12 has no majority" } : undefined,
     });

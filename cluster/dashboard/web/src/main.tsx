@@ -22,6 +22,7 @@ import { RunPage } from "./pages/run";
 import { SignIn } from "./pages/signin";
 import { Subscriptions } from "./pages/subscriptions";
 import { Tasks } from "./pages/tasks";
+import { Topics, topicKind } from "./pages/topics";
 import { Workflows } from "./pages/workflows";
 import "./style.css";
 import "./actors/style.css";
@@ -52,8 +53,9 @@ function Page() {
     case "nodes":
       return first ? <NodePage name={first} /> : <Nodes />;
     case "actors": {
-      if (first && second !== undefined) return <ActorPage key={`${first}/${second}`} kind={first} name={second} />;
       const kind = first || parameters.value.kind;
+      if (kind === topicKind) return <Topics key={second} name={second} />;
+      if (first && second !== undefined) return <ActorPage key={`${first}/${second}`} kind={first} name={second} />;
       return kind ? <KindPage key={kind} kind={kind} /> : <Actors />;
     }
     case "workflows":

@@ -334,6 +334,15 @@ export interface Actor {
   buckets: { bucket: string; entries: number; more: boolean }[];
   sends?: Send[];
   locked?: { method: string; waits_for: string; waits_for_partition: number; since: string; error?: string };
+  topics?: Relation[];
+  watches?: Relation[];
+  watchers?: Relation[];
+  members?: { id: string; caller?: string; since: string }[];
+}
+
+export interface Relation {
+  name: string;
+  method: string;
 }
 
 export interface Listed {

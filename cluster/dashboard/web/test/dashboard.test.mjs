@@ -12,7 +12,7 @@ const screens = {
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
   "failing work": "/failing", tasks: "/tasks", "no workflows": "/workflows", groups: "/ring", group: "/ring?group=9", kinds: "/actors",
   search: "/actors?kind=counter&where=owner+%3D+ann&states=true", subscriptions: "/subscriptions", subscription: "/subscriptions/billing", backups: "/backups",
-  releases: "/releases",
+  releases: "/releases", topic: "/actors/ringmaster-topic/news%2Forders",
 };
 
 let mock;
@@ -44,6 +44,19 @@ for (const [name, path] of Object.entries(screens)) {
     await page.close();
   });
 }
+
+test("follow an actor's watch, its topic and a subscriber", { skip }, async () => {
+  const { page, errors } = await open(browser, `${mock.origins[0]}/actors/counter/bob`);
+  await page.getByText("1 of 140").waitFor();
+  await page.getByRole("cell", { name: "<b>ann</b>" }).waitFor();
+  assert.equal(await page.getByText("~watched").count(), 0);
+  for (const [list, link, heading] of [["Watches", "counter/alice", "alice"], ["Topics", "news/orders", "news/orders"], ["Subscribers", "counter/bob", "bob"]]) {
+    await page.getByRole("region", { name: list }).getByRole("link", { name: link }).click();
+    await page.getByRole("heading", { level: 1, name: heading }).waitFor();
+  }
+  assert.deepEqual(errors, []);
+  await page.close();
+});
 
 test("keyboard: select a partition, drain a node after a confirmation", { skip }, async () => {
   const { page } = await open(browser, `${mock.origins[0]}/ring`);

@@ -1,5 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { Relations } from "../actors/relations";
 import { TurnHistory } from "../actors/turns";
 import { ApiError, actorPath, get, may, open } from "../api";
 import { failing } from "../cluster";
@@ -35,6 +36,8 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
         </p>
       </>
     );
+  // The reserved buckets have the relations.
+  const buckets = a?.buckets.filter((b) => !b.bucket.startsWith("~")) ?? [];
   const panics = failing.value.filter((f) => f.actor === id);
   return (
     <>
@@ -55,7 +58,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
             onClick={() =>
               confirm({
                 title: `Delete ${name.length > 60 ? `this ${kind}` : id}?`,
-                stake: <p>This permanently deletes its state ({bytes(a.state_bytes)}), its {plural(a.buckets.length, "bucket")} and its {plural(a.timers.length, "timer")}. The next call creates an empty actor with the same key.</p>,
+                stake: <p>This permanently deletes its state ({bytes(a.state_bytes)}), its {plural(buckets.length, "bucket")} and its {plural(a.timers.length, "timer")}. The next call creates an empty actor with the same key.</p>,
                 command: cli(`actor delete ${shell(id)} --yes`),
                 verb: "Delete",
                 dangerous: true,
@@ -91,17 +94,18 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
             {a?.note && <p>{a.note}</p>}
             {a && (a.state !== undefined ? <Json of={a.state} label="state" /> : a.payload && <Json of={a.payload} label="payload" />)}
           </Panel>
+          {a && <Relations of={a} />}
           <ActorTasks kind={kind} name={name} />
           {a && a.timers.length > 0 && (
             <Panel title="Timers" aside={number(a.timers.length)}>
               <Timers list={a.timers} />
             </Panel>
           )}
-          {a && a.buckets.length > 0 && (
-            <Panel title="Buckets" aside={number(a.buckets.length)}>
+          {buckets.length > 0 && (
+            <Panel title="Buckets" aside={number(buckets.length)}>
               <Table
                 label="Buckets"
-                rows={a.buckets}
+                rows={buckets}
                 id={(b) => b.bucket}
                 empty=""
                 columns={[

@@ -5,6 +5,7 @@ import { Fix, Panel, Status, useLoad, useRefresh } from "../parts";
 import { segments } from "../router";
 import type { Alert } from "../types";
 import type { Workflow } from "../workflows/types";
+import { topicKind } from "./topics";
 
 /** Linked is an alert that may name its own page. */
 type Linked = Alert & { link?: [href: string, text: string] };
@@ -15,6 +16,7 @@ function linkOf(a: Linked): Linked["link"] {
   if (["failing_work", "overdue_timers", "stalled_sends"].includes(a.name)) return ["/failing", "Show failing work"];
   if (["stuck_tasks", "stalled_tasks"].includes(a.name)) return ["/tasks", "Show tasks"];
   if (a.name.startsWith("subscription_")) return ["/subscriptions", "Show subscriptions"];
+  if (a.name === "topics_full") return [`/actors/${topicKind}`, "Show topics"];
   if (concernsBackups(a)) return ["/backups", "Show backups"];
   return a.link;
 }
