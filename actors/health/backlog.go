@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,6 +32,10 @@ func backlogOf(table *messages.Table, masters map[uint64]Master) *messages.Backl
 		sum.StalledKinds = union(sum.GetStalledKinds(), b.GetStalledKinds())
 		sum.RefusedKinds = union(sum.GetRefusedKinds(), b.GetRefusedKinds())
 		sum.TimeAhead = max(sum.GetTimeAhead(), b.GetTimeAhead())
+		sum.TopicLag = max(sum.GetTopicLag(), b.GetTopicLag())
+		sum.FullTopics += b.GetFullTopics()
+		names := union(sum.GetFullTopicNames(), b.GetFullTopicNames())
+		sum.FullTopicNames = names[:min(len(names), protocol.FullTopicsNamed)]
 		for _, n := range b.GetNewer() {
 			addNewer(sum, n)
 		}

@@ -16,7 +16,7 @@ import (
 func (c *ClusterStatus) alerts(views map[string]*apitypes.Status, lost []uint64) []apitypes.Alert {
 	alerts := append(c.blockedAlerts(), c.lockedAlerts(lost)...)
 	if c.health != nil && c.health.Backlog != nil {
-		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog),
+		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), topicAlerts(c.health.Backlog),
 			refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
 	}
 	alerts = append(alerts, joinAlerts(c.Joining)...)
@@ -121,6 +121,24 @@ func backlogAlerts(b *apitypes.Backlog) []apitypes.Alert {
 		})
 	}
 	return alerts
+}
+
+// topicAlerts reports the topics that refuse publishers.
+func topicAlerts(b *apitypes.Backlog) []apitypes.Alert {
+	if b.FullTopics == 0 {
+		return nil
+	}
+	topics := english.Count(b.FullTopics, "full topic")
+	if names := strings.Join(b.FullTopicNames, ", "); uint64(len(b.FullTopicNames)) == b.FullTopics {
+		topics += " (" + names + ")"
+	} else if names != "" {
+		topics += " (such as " + names + ")"
+	}
+	return []apitypes.Alert{{
+		Name: "topics_full", FailsCalls: true,
+		Message: topics + ": calls that publish there are refused until a subscriber catches up",
+		Fix:     "find the slow or failing subscribers with 'ringmaster topics NAME' and 'ringmaster failing'; fix or delete them",
+	}}
 }
 
 // refusedKindAlerts reports the kinds whose calls fail because the nodes run different programs.

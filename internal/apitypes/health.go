@@ -137,6 +137,14 @@ func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 	return h
 }
 
+// The names of the alerts about writes that the cluster's history may lack.
+const (
+	// AlertTwoHistories: a member waits for an operator to choose a history.
+	AlertTwoHistories = "two_histories"
+	// AlertWritesSetAside: a data directory has a retired store with such writes.
+	AlertWritesSetAside = "writes_set_aside"
+)
+
 // Backlog counts the work and the actors that need an operator.
 type Backlog struct {
 	// Failing work has failed eight times, or waits for another program. FailingKinds are the
@@ -158,6 +166,11 @@ type Backlog struct {
 	TimeAheadMillis int64 `json:"time_ahead_ms,omitempty"`
 	// LockedActors have waited for a transaction for some seconds.
 	LockedActors uint64 `json:"locked_actors,omitempty"`
+	// FullTopics counts the topics that refuse publishers, and FullTopicNames has the first few.
+	FullTopics     uint64   `json:"full_topics,omitempty"`
+	FullTopicNames []string `json:"full_topic_names,omitempty"`
+	// TopicLag is the most messages that a topic keeps for its subscribers.
+	TopicLag uint64 `json:"topic_lag,omitempty"`
 }
 
 // NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
@@ -178,6 +191,7 @@ func backlogOf(b *messages.Backlog) *Backlog {
 		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(),
 		OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
 		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6, LockedActors: b.GetLockedActors(),
+		FullTopics: b.GetFullTopics(), FullTopicNames: b.GetFullTopicNames(), TopicLag: b.GetTopicLag(),
 	}
 	for _, n := range b.GetNewer() {
 		view.Newer = append(view.Newer,

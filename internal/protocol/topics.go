@@ -8,6 +8,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
+// FullTopicsNamed limits the names of full topics in a report.
+const FullTopicsNamed = 3
+
 // SubscribersBucket has a topic's messages.TopicBlock rows.
 const SubscribersBucket = "topic-subscribers"
 

@@ -21,6 +21,10 @@ var (
 		"Partitions whose master does not serve calls; the same on every node.")
 	refusedKindsDesc = desc("kinds_refused",
 		"Kinds whose calls masters refuse because the nodes run different programs; the same on every node.")
+	fullTopicsDesc = desc("topics_full",
+		"Topics that refuse publishers, because all their subscribers lag; the same on every node.")
+	topicLagDesc = desc("topic_lag_messages",
+		"The most messages that a topic keeps, which is at least the lag of its slowest subscriber; the same on every node.")
 	timeAheadDesc = desc("actor_time_ahead_seconds",
 		"How far the time that actors see is ahead of the nodes' clocks, if by 5 s or more; the same on every node.")
 )
@@ -28,6 +32,7 @@ var (
 func describeBacklog(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		failingDesc, overdueTimersDesc, stalledSendsDesc, newerActorsDesc, blockedPartitionsDesc, refusedKindsDesc, timeAheadDesc,
+		fullTopicsDesc, topicLagDesc,
 	} {
 		ch <- d
 	}
@@ -55,5 +60,7 @@ func collectBacklog(ch chan<- prometheus.Metric, h *apitypes.HealthStatus) {
 	ch <- gaugeOf(newerActorsDesc, float64(refused))
 	ch <- gaugeOf(blockedPartitionsDesc, float64(blocked))
 	ch <- gaugeOf(refusedKindsDesc, float64(len(b.RefusedKinds)))
+	ch <- gaugeOf(fullTopicsDesc, float64(b.FullTopics))
+	ch <- gaugeOf(topicLagDesc, float64(b.TopicLag))
 	ch <- gaugeOf(timeAheadDesc, float64(b.TimeAheadMillis)/1000)
 }

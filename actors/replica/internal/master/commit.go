@@ -171,6 +171,9 @@ func (m *Master) sendReplies(b *batch) {
 			*newest = nil
 		}
 		m.kinds.newer.committed(t)
+		if ofTopic(t) {
+			m.topicLags.committed(m.ledger.parts[t.GetOffset()].Partition, t)
+		}
 		if apply.Erases(t) {
 			m.erased(t, b.index)
 		}

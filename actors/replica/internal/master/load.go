@@ -21,6 +21,7 @@ func (m *Master) load() {
 		return // RowsWritten tries again
 	}
 	m.kinds.newer = findNewer(m.env, m.state)
+	m.topicLags = topicLags{} // a split may have moved some
 	if len(m.kinds.newer.kinds) > 0 && m.env.Planted("rollback-stops-group") {
 		return
 	}

@@ -57,6 +57,7 @@ type Master struct {
 	liveQueries *live.Queries
 	gates       gates
 	contention  contention
+	topicLags   topicLags
 	// limiter is nil except in partition 0.
 	limiter *limiter
 	// The parts in speculation are replaced by each reset.

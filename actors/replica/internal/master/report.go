@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -79,7 +81,8 @@ func (m *Master) backlog() *messages.Backlog {
 		stalled[kind] = true
 	}
 	m.transactions.report(b)
-	if len(failed)+len(overdue)+len(stalled)+len(b.GetLocked())+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {
+	m.topicLags.report(b)
+	if proto.Size(b) == 0 {
 		return nil
 	}
 	b.FailingKinds = slices.Sorted(maps.Keys(failed))

@@ -22,6 +22,8 @@ func (t *turn) discardsIfFailing() bool {
 	return t.fromTopic() && h.DiscardsIfFailing()
 }
 
+func ofTopic(t *messages.Turn) bool { return t.GetKind() == protocol.TopicKind }
+
 // isTopicTurn reports whether a topic has run one of its methods in a turn.
 func isTopicTurn(t *messages.Turn, method string) bool {
 	return t.GetKind() == protocol.TopicKind && t.GetMethod() == method
