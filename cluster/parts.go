@@ -78,6 +78,7 @@ type parts struct {
 	activity     *activity.Recorder
 	cancelTasks  context.CancelCauseFunc
 	stats        status.Stats
+	keeper       *replicaKeeper // nil in memory
 	engine       *node.Node
 	delivery     *delivery.Service
 	backups      *autobackup.Service

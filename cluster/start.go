@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/storage"
@@ -32,7 +31,7 @@ func start(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) {
 	if !stale {
 		return n, err
 	}
-	aside, err := setAside(cfg, disk, old)
+	aside, err := setAside(cfg, disk, old, n.store.Identity().GetDiverged())
 	if err != nil {
 		return nil, err
 	}
@@ -43,10 +42,9 @@ func start(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) {
 
 // setAside moves the store within the data directory and returns its new path. The program
 // never deletes it.
-func setAside(cfg Config, disk storage.FS, old *OldCopyError) (string, error) {
-	name := fmt.Sprintf("retired-%d-%s", old.Boot, time.Now().UTC().Format("20060102T150405.000Z"))
+func setAside(cfg Config, disk storage.FS, old *OldCopyError, diverged bool) (string, error) {
 	from := filepath.Join(cfg.Dir, storeDir)
-	to := filepath.Join(cfg.Dir, name)
+	to := retiredPath(cfg.Dir, old.Boot, diverged)
 	if err := storage.SetAside(disk, from, to); err != nil {
 		return "", fmt.Errorf("%w; the data could not be set aside: %w", old, err)
 	}

@@ -45,6 +45,10 @@ func (p *parts) startEngine(o *opening) error {
 	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, crashes.Config{
 		Node: p.self.GetName(), Clock: cfg.Clock, Steady: cfg.Steady, Logger: p.logger,
 	})
+	if p.cfg.Dir != "" {
+		p.keeper = &replicaKeeper{from: p.store, dir: p.cfg.Dir, logger: p.logger}
+		cfg.KeepDiverged = p.keeper.keep
+	}
 	engine, err := node.Start(cfg)
 	if err != nil {
 		return err
@@ -68,6 +72,7 @@ func (p *parts) startEngine(o *opening) error {
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
+		DivergedStores: func() []string { return divergedStores(p.cfg.Dir) },
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

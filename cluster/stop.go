@@ -162,6 +162,7 @@ func (p *parts) close(killed bool) error {
 	} else if p.members != nil {
 		p.members.Abandon()
 	}
+	p.keeper.close()
 	p.followingKeys.stop()
 	if p.gossip != nil {
 		errs = append(errs, p.gossip.Close())

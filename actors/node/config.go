@@ -156,6 +156,9 @@ type Config struct {
 	// Awake is called when the node leaves idle mode, and needs single ticks again; see
 	// [Node.TicksTogether]. Called on the loop; it must not block. It may be nil.
 	Awake func()
+	// KeepDiverged copies a stopped replica with committed entries that its group has replaced. The replica is not removed
+	// until done is called, from any goroutine. Called on the loop; it must not block. It may be nil.
+	KeepDiverged func(group uint64, done func())
 	// Fatal is called after the store has failed: the node must stop, and must not acknowledge
 	// anything more. After an *OldCopyError it may start again with an empty store, as a new
 	// node. Called on the loop; it must not block.

@@ -38,6 +38,8 @@ type localReplicas struct {
 type replicaFailure struct {
 	reason   string
 	diverged bool
+	// copying is set while Config.KeepDiverged needs the rows.
+	copying bool
 }
 
 func newLocalReplicas() *localReplicas {

@@ -150,6 +150,8 @@ type Status struct {
 	Standing *messages.Standing
 	// Former is why the node was removed from its cluster; empty: it was not.
 	Former string
+	// Conflicts are the IDs of the members that have stopped, because they have another history than this node.
+	Conflicts []string
 	// BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 	BlockingDisks []string
 	// Damage is the known damage in this node's store; nil: there is none.

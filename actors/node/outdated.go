@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -43,15 +44,17 @@ func (e *OldCopyError) Error() string {
 }
 
 // rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise the next
-// start, with no member to ask, would use the disk again.
-func (r *root) rejectIdentity(why *OldCopyError) {
+// start, with no member to ask, would use the disk again. diverged marks data with writes that the cluster may lack.
+func (r *root) rejectIdentity(why *OldCopyError, diverged bool) {
 	r.identityRejected = true
 	r.host.Silence()
 	why.Boot = r.cfg.Self.GetBoot()
 	why.Synced = r.cfg.SyncedAtStart
-	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Condemned = why.Error() }, func(error) {
-		r.gateway.send(&identityRejection{why})
-	})
+	condemn := func(id *messages.Identity) {
+		id.Condemned = why.Error()
+		id.Diverged = diverged
+	}
+	r.cfg.Identities.SubmitIdentity(condemn, func(error) { r.gateway.send(&identityRejection{why}) })
 }
 
 // identityRejection reports that the reason is stored, or that storing it failed.
@@ -69,9 +72,17 @@ func (r *root) secondBoot() string {
 
 // checkEntry compares this node with its entry in a newer table.
 func (r *root) checkEntry(table *messages.Table) {
+	if r.identityRejected || checkDisabled(r.cfg.Faults) {
+		return
+	}
+	self := r.cfg.Self.GetName()
 	entry := ring.MemberByID(table, r.nodeID)
-	if r.isClone(entry.GetBoot(), entry.GetLife()) && !r.identityRejected && !checkDisabled(r.cfg.Faults) {
-		r.rejectIdentity(&OldCopyError{Witness: r.cfg.Self.GetName(), KnownBoot: entry.GetBoot(), Reason: r.secondBoot()})
+	switch former := formerMember(table, r.nodeID); {
+	case former.GetReason() == history.RemovedByRecovery:
+		// With this table, the replicas would delete their rows, which may be the only ones with some writes.
+		r.stopRemoved(&OldCopyError{Witness: self, Former: former.GetReason()}, former.GetSince())
+	case r.isClone(entry.GetBoot(), entry.GetLife()):
+		r.stopOutdated("", &OldCopyError{Witness: self, KnownBoot: entry.GetBoot(), Reason: r.secondBoot()})
 	}
 }
 
@@ -94,7 +105,7 @@ func (r *root) onLostEntries(m *lostEntries) bool {
 
 func (r *root) rejectForLostEntries(m *lostEntries) {
 	if !r.identityRejected {
-		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(m.master), Reason: fmt.Sprintf(
+		r.stopOutdated(m.master, &OldCopyError{Witness: r.nameOf(m.master), Reason: fmt.Sprintf(
 			"the log of group %d ends with entry %d, but this node had confirmed entry %d", m.group, m.last, m.known)})
 	}
 }

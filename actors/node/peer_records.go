@@ -43,6 +43,10 @@ type peerRecord struct {
 	// synced is the number of its newest synced write. before is the newest number that its
 	// earlier processes reported.
 	synced, before uint64
+	// beforeBoot is the boot that reported before.
+	beforeBoot uint64
+	// conflict is set once the member has reported that it has another history.
+	conflict bool
 	// warned is the tick of the last warning to the member that its data is outdated.
 	warned uint64
 }
@@ -63,7 +67,10 @@ func (p *peerRecords) load() error {
 		return fmt.Errorf("cannot decode the peer records: %w; %s", err, rows.DamageAdvice)
 	}
 	for _, a := range row.GetMembers() {
-		p.byNode[a.GetNodeId()] = &peerRecord{boot: a.GetBoot(), processID: a.GetLife(), synced: a.GetSynced(), before: a.GetBefore()}
+		p.byNode[a.GetNodeId()] = &peerRecord{
+			boot: a.GetBoot(), processID: a.GetLife(), synced: a.GetSynced(),
+			before: a.GetBefore(), beforeBoot: a.GetBeforeBoot(), conflict: a.GetConflict(),
+		}
 	}
 	return nil
 }
@@ -81,8 +88,10 @@ func (p *peerRecords) save() {
 	row := &messages.Acquaintances{}
 	for _, node := range slices.Sorted(maps.Keys(p.byNode)) {
 		m := p.byNode[node]
-		row.Members = append(row.Members,
-			&messages.Acquaintance{NodeId: node, Boot: m.boot, Life: m.processID, Synced: m.synced, Before: m.before})
+		row.Members = append(row.Members, &messages.Acquaintance{
+			NodeId: node, Boot: m.boot, Life: m.processID, Synced: m.synced,
+			Before: m.before, BeforeBoot: m.beforeBoot, Conflict: m.conflict,
+		})
 	}
 	value, err := encode(row)
 	if err != nil {
@@ -102,8 +111,9 @@ func (p *peerRecords) answer(node string, m *messages.MemoryAsk) *messages.Memor
 	}
 	if known := p.byNode[node]; known != nil {
 		a.Boot, a.Synced, a.Life = known.boot, known.synced, known.processID
+		a.SyncedBoot, a.Conflict = known.boot, known.conflict
 		if known.processID == m.GetLife() {
-			a.Synced, a.Life = known.before, 0
+			a.Synced, a.SyncedBoot, a.Life = known.before, known.beforeBoot, 0
 		}
 	}
 	a.Boot = max(a.GetBoot(), entry.GetBoot())
@@ -111,7 +121,26 @@ func (p *peerRecords) answer(node string, m *messages.MemoryAsk) *messages.Memor
 		a.Boot = max(a.GetBoot(), g.Member.GetBoot())
 	}
 	a.Former = formerReason(p.view.table, node)
+	a.FormerSince = formerMember(p.view.table, node).GetSince()
 	return a
+}
+
+// noteConflict records that a member has another history. All its later frames are dropped.
+func (p *peerRecords) noteConflict(node string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byNode[node] == nil {
+		p.byNode[node] = &peerRecord{}
+	}
+	p.byNode[node].conflict = true
+	p.changed = true
+}
+
+// conflicts returns the IDs of the members with another history, sorted.
+func (p *peerRecords) conflicts() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.byNode)), func(node string) bool { return !p.byNode[node].conflict })
 }
 
 // onFrame updates the record of a node from one of its frames. It returns true if the frame
@@ -134,6 +163,9 @@ func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool
 		return false
 	}
 	switch {
+	case m.conflict:
+		p.warnOutdated(node, m)
+		return true
 	case processID == m.processID:
 		p.changed = p.changed || synced > m.synced
 		m.synced = max(m.synced, synced)
@@ -143,6 +175,7 @@ func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool
 		return true
 	default:
 		m.before = max(m.before, m.synced)
+		m.beforeBoot = m.boot
 		m.boot, m.processID, m.synced = boot, processID, max(m.synced, synced)
 		p.changed = true
 	}
@@ -162,7 +195,7 @@ func (p *peerRecords) warnOutdated(node string, m *peerRecord) {
 	self := actor.NewPID(p.view.nodeID, ringowner.NodeName)
 	p.sender.RequestWithCustomSender(actor.NewPID(node, ringowner.NodeName), &messages.MemoryAnswer{
 		StoreId: ring.MemberByID(table, node).GetStoreId(), Boot: m.boot,
-		Synced: m.synced, Life: m.processID, Epoch: table.GetEpoch(),
+		Synced: m.synced, Life: m.processID, Epoch: table.GetEpoch(), SyncedBoot: m.boot, Conflict: m.conflict,
 	}, self)
 }
 

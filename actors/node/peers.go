@@ -19,6 +19,7 @@ func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
 		r.announceCrashes(ctx, r.cfg.Crashes.News(), func() []string { return []string{m.Node} })
 		r.announceTo(ctx, m.Node)
 		r.requestRecord(ctx, m.Node)
+		r.notifyRemoved(ctx, m.Node)
 	}
 }
 

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -62,7 +64,20 @@ func (r *root) beginCheck() {
 	if r.cfg.RejoinWait > 0 && len(r.otherMembers()) > 0 {
 		r.check.waiting = true
 		r.check.until = r.clock.number + max(1, uint64(r.cfg.RejoinWait/r.cfg.TickInterval))
+		return
 	}
+	r.recordStart()
+}
+
+// recordStart remembers this start if its replicas are about to run without the answer of some member.
+func (r *root) recordStart() {
+	if missing := r.unanswered(); len(missing) > 0 {
+		r.starts.add(&nodeStart{Boot: r.cfg.Self.GetBoot(), Life: r.processID, Synced: r.cfg.SyncedAtStart, Missing: missing}, r.local)
+	}
+}
+
+func (r *root) unanswered() []string {
+	return slices.DeleteFunc(r.otherMembers(), func(node string) bool { return r.check.answered[node] })
 }
 
 // askEveryTicks is how often an unanswered request for a record is repeated: 200 ms by default,
@@ -102,6 +117,7 @@ func (r *root) endCheck(ctx actor.Context) {
 		return
 	}
 	r.check.waiting = false
+	r.recordStart()
 	fault.Here(r.cfg.Faults, "node.checked")
 	r.cfg.Checked()
 	for _, g := range r.local.groups {
@@ -110,20 +126,25 @@ func (r *root) endCheck(ctx actor.Context) {
 	r.createMissingReplicas()
 }
 
-// formerReason returns why a node was removed from the cluster; empty: it was not.
-func formerReason(table *messages.Table, node string) string {
+// formerMember returns the entry of a node that was removed from the cluster; nil: it was not.
+func formerMember(table *messages.Table, node string) *messages.FormerMember {
 	for _, f := range table.GetFormer() {
 		if f.GetNodeId() == node {
-			if f.GetReason() != "" {
-				return f.GetReason()
-			}
-			return "it was removed"
+			return f
 		}
+	}
+	return nil
+}
+
+// formerReason returns why a node was removed from the cluster; empty: it was not.
+func formerReason(table *messages.Table, node string) string {
+	if f := formerMember(table, node); f != nil {
+		return cmp.Or(f.GetReason(), "it was removed")
 	}
 	return ""
 }
 
-// onRecordReply compares another node's record with this node's disk.
+// onRecordReply takes another node's record of this one.
 func (r *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
 	from := ctx.Sender()
 	if from == nil || checkDisabled(r.cfg.Faults) || r.identityRejected {
@@ -132,24 +153,35 @@ func (r *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
 	if id := m.GetStoreId(); id != "" && id != r.cfg.Self.GetStoreId() {
 		return
 	}
-	boot := r.cfg.Self.GetBoot()
-	newer := m.GetSynced() > r.cfg.SyncedAtStart && m.GetLife() != r.processID
-	if m.GetFormer() != "" || m.GetBoot() > boot || newer {
-		r.rejectIdentity(&OldCopyError{
-			Witness: r.nameOf(from.GetAddress()), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer(),
-		})
-		return
-	}
-	if r.isClone(m.GetRegisteredBoot(), m.GetRegisteredLife()) {
-		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(from.GetAddress()), KnownBoot: boot, Reason: r.secondBoot()})
-		return
-	}
-	if !r.check.on {
+	r.compareRecord(from.GetAddress(), m)
+	if r.identityRejected || !r.check.on {
 		return
 	}
 	r.check.answered[from.GetAddress()] = true
+	r.starts.confirm(r.unanswered())
 	if r.check.waiting && r.enoughAnswers() {
 		r.endCheck(ctx)
+	}
+}
+
+// compareRecord stops this node if the record of a witness contradicts its disk.
+func (r *root) compareRecord(witness string, m *messages.MemoryAnswer) {
+	why := &OldCopyError{Witness: r.nameOf(witness), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer()}
+	newer := m.GetSynced() > r.cfg.SyncedAtStart && m.GetLife() != r.processID
+	refuted := r.starts.refutedBy(m)
+	switch {
+	case m.GetFormer() != "":
+		r.stopRemoved(why, m.GetFormerSince())
+	case m.GetConflict():
+		r.stopForConflict(witness)
+	case newer || m.GetBoot() > r.cfg.Self.GetBoot():
+		r.stopOutdated(witness, why)
+	case r.isClone(m.GetRegisteredBoot(), m.GetRegisteredLife()):
+		why.Reason = r.secondBoot()
+		r.stopOutdated(witness, why)
+	case refuted != nil:
+		why.Reason = fmt.Sprintf("it lacked writes at boot %d", refuted.GetBoot())
+		r.stopOutdated(witness, why)
 	}
 }
 
@@ -172,6 +204,9 @@ func (r *root) onRecordRequest(ctx actor.Context, m *messages.MemoryAsk) {
 	if r.ending[node] {
 		// The node has restarted so fast that its link never counted as broken.
 		r.onPeer(ctx, &call.PeerChanged{Node: node, Up: true})
+	}
+	if m.GetConflict() {
+		r.records.noteConflict(node)
 	}
 	ctx.Request(from, r.records.answer(node, m))
 }

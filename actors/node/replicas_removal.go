@@ -24,6 +24,9 @@ func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
 	if r.local.rows[g].GetReplicaId() != id || id == 0 || r.local.removing[g] != 0 || r.isListed(g, id) {
 		return
 	}
+	if r.local.failures[g].copying {
+		return // requestRemovalOfFailed asks again
+	}
 	r.local.removing[g] = id
 	r.cfg.Logger.Info("removing replica; its group continues without it", "group", g.First(), "replica", id)
 	if err := r.Children.Stop(ctx, replicaName(g)); err != nil || !r.hasChild(replicaName(g)) {

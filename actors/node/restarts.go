@@ -30,8 +30,24 @@ func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
 		if replicaName(g) == report.Name {
 			r.local.failures[g] = replicaFailure{reason: fmt.Sprint(report.Reason), diverged: errors.Is(err, call.ErrDiverged)}
 			r.forgetMasters(ctx, r.local.rows[g])
+			r.keepDiverged(g)
 		}
 	}
+}
+
+// keepDiverged has a failed replica copied if it has diverged: clients may have got answers for its abandoned entries.
+func (r *root) keepDiverged(g protocol.GroupID) {
+	if !r.local.failures[g].diverged || r.cfg.KeepDiverged == nil || g.First() == ring.SystemPartition {
+		return
+	}
+	setCopying := func(copying bool) {
+		if f, failed := r.local.failures[g]; failed {
+			f.copying = copying
+			r.local.failures[g] = f
+		}
+	}
+	setCopying(true)
+	r.cfg.KeepDiverged(g.First(), func() { r.gateway.send(callback(func() { setCopying(false) })) })
 }
 
 // onSupervisorEvent passes on the supervisor's events. It records restarted children, because

@@ -57,6 +57,8 @@ type root struct {
 	// identityRejected is set when the node must not continue under its identity.
 	identityRejected bool
 	check            check
+	starts           unconfirmedStarts
+	conflict         *conflict
 	shutdown
 	memberStatus
 
@@ -94,6 +96,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		children: children{loops: &loops{all: append([]*loop.Loop{cfg.Loop}, cfg.GroupLoops...)}, logger: cfg.Logger},
 		shared:   shared,
 		view:     v, gateway: gateway, cfg: cfg, rng: rng, clock: clock, local: local, processID: processID,
+		starts:    unconfirmedStarts{store: cfg.Store},
 		health:    clusterHealth{view: v, clock: clock},
 		questions: ownerQuestions{view: v, clock: clock, pending: map[uint64]ownerAsk{}},
 		records: &peerRecords{
@@ -283,7 +286,7 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 		r.cfg.Fatal(err)
 		return
 	}
-	if err := cmp.Or(r.records.load(), r.purges.Load(r.cfg.Store)); err != nil {
+	if err := cmp.Or(r.records.load(), r.starts.load(), r.purges.Load(r.cfg.Store)); err != nil {
 		r.cfg.Fatal(err)
 		return
 	}

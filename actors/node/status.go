@@ -35,7 +35,7 @@ func (r *root) answerStatus(ctx actor.Context, m *statusRequest) {
 		s := &Status{
 			ClusterID: r.clusterID, Draining: r.avoidsMasterships(), Replicas: r.perPartition(reports), Waiting: r.waiting(),
 			Standing: ring.MemberState(r.table, r.nodeID), Former: r.former,
-			Health: r.health.current(),
+			Health: r.health.current(), Conflicts: r.records.conflicts(),
 		}
 		s.BlockingDisks = r.host.BlockingDisks()
 		s.Damage = r.host.DamageReport()

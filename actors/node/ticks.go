@@ -72,6 +72,7 @@ func (r *root) onTick(ctx actor.Context) {
 		}
 		r.updateRestarted(ctx)
 		r.continueCheck(ctx)
+		r.continueConflict()
 		r.onSecond(ctx)
 		if r.clock.number < r.busyUntil && r.clock.number%busyReportTicks == 1 && !r.checking() {
 			r.startReport(ctx)

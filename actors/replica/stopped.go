@@ -42,6 +42,12 @@ type ShelvedEntry struct {
 	Effects *messages.Entry
 }
 
+// TermInStore returns the term of a replica that does not run, without reading its log.
+func TermInStore(s rows.Store, group uint64) (uint64, error) {
+	meta, err := consensus.ReadMeta(s, protocol.GroupID(group))
+	return meta.Hard.GetTerm(), err
+}
+
 // ReadShelved reads the state of a replica. An error means that it is damaged: its node
 // would not start it.
 func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,7 +33,7 @@ func (o *Operator) Recover(ctx context.Context, confirm string) (*RecoverPlan, e
 		return p, errors.New("the confirmation text does not match the current plan; review 'ringmaster recover plan' again")
 	}
 	recovered := &messages.RecoverRequest{
-		Reason: "removed by a recovery", Table: p.Table, Epoch: p.epoch, NextReplicaId: p.nextID,
+		Reason: history.RemovedByRecovery, Table: p.Table, Epoch: p.epoch, NextReplicaId: p.nextID,
 	}
 	for _, l := range p.Lost {
 		recovered.Lost = append(recovered.Lost, l.ID)

@@ -248,6 +248,9 @@ func unserved(views map[string]*apitypes.Status) []string {
 
 // fixes is what an operator can do about members that are missing.
 func (c *ClusterStatus) fixes() []string {
+	if slices.ContainsFunc(c.Alerts, func(a apitypes.Alert) bool { return a.Name == apitypes.AlertTwoHistories }) {
+		return nil // a restart would fail, and a recovery would make the choice that the alert explains
+	}
 	var gone, cut, lines []string
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -270,7 +273,13 @@ func (c *ClusterStatus) fixes() []string {
 		lines = append(lines,
 			fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
 	}
-	if c.NodesUp < c.Nodes && slices.ContainsFunc(c.Partitions, func(p Partition) bool { return p.State == StateNoMajority }) {
+	switch {
+	case c.NodesUp == c.Nodes || !slices.ContainsFunc(c.Partitions, func(p Partition) bool { return p.State == StateNoMajority }):
+	case len(gone)+len(cut) == 0:
+		lines = append(lines, "the missing replicas can't return, because their nodes have lost their data or set it aside: "+
+			"keep all data directories, and run 'ringmaster recover plan' to continue with the others, "+
+			"or restore a backup into a new cluster")
+	default:
 		lines = append(lines, "if the missing nodes have lost their disks or stop with "+apitypes.ErrorIDCorruptData+
 			", keep all data directories, and see 'ringmaster recover plan' or restore a backup into a new cluster")
 	}

@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: A partition has lost its majority
           description: Restart the failed nodes. If their disks are lost, run 'ringmaster recover plan'.
+      - alert: RingmasterOtherHistory
+        expr: ringmaster_other_histories > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} knows of acknowledged writes that the cluster may lack'
+          description: Run 'ringmaster status', which says where they are, and how to keep or export them.
       - alert: RingmasterCallsFail
         expr: >-
           sum by (job) (rate(ringmaster_calls_total{code=~"failed|unavailable|overloaded|outcome_unknown"}[5m]))
@@ -219,6 +226,20 @@ groups:
         annotations:
           summary: 'Stalled sends: {{ $value }}'
           description: Run 'ringmaster status' for the kinds of their receivers, which fail, are too slow or have no master.
+      - alert: RingmasterTopicsFull
+        expr: max by (job) (max_over_time(ringmaster_topics_full[1m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Full topics: {{ $value }}'
+          description: Calls that publish to them are refused. Run 'ringmaster topics' for their names, and 'ringmaster topics NAME' for the subscribers.
+      - alert: RingmasterTopicLagging
+        expr: max by (job) (max_over_time(ringmaster_topic_lag_messages[1m])) > 10000
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A topic keeps {{ $value }} messages for a slow or failing subscriber'
+          description: Run 'ringmaster topics' for its name, and 'ringmaster topics NAME' for the subscriber.
       - alert: RingmasterActorsLocked
         expr: sum by (job) (ringmaster_actors_locked) > 0
         for: 1m

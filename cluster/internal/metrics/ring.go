@@ -55,6 +55,7 @@ var (
 // Describe implements prometheus.Collector.
 func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 	describeBacklog(ch)
+	ch <- otherHistoriesDesc
 	describeTransactions(ch)
 	for _, d := range []*prometheus.Desc{
 		epochDesc, levelDesc, movesDesc, memberStatesDesc, replicasDesc,
@@ -138,6 +139,7 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	ch <- gaugeOf(lostDesc, float64(len(s.LostPartitions)))
 	ch <- gaugeOf(leftoverDesc, float64(len(s.LeftoverKinds)))
 	collectTransactions(ch, s.Transactions)
+	collectOtherHistories(ch, s.Alerts)
 	collectBacklog(ch, cmp.Or(s.Health, &apitypes.HealthStatus{}))
 	ch <- gaugeOf(missingDesc, float64(s.MissingReplicas))
 	roles := map[string]int{apitypes.RoleMaster: 0, apitypes.RoleSlave: 0, apitypes.RoleLearner: 0, apitypes.RoleStopped: 0}

@@ -58,6 +58,8 @@ type Config struct {
 	DeliveryAlerts func() []apitypes.Alert
 	// Backups sums up the scheduled backups, if this node writes them.
 	Backups func() (*apitypes.BackupStatus, []apitypes.Alert)
+	// DivergedStores returns the paths of data that was set aside with writes that the cluster may lack. It reads the disk.
+	DivergedStores func() []string
 	// Failure returns the error that stopped the node, or nil.
 	Failure func() error
 }
@@ -130,6 +132,8 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 		status.Tasks.Add(statesOf(c))
 	}
 	status.Alerts = append(status.Alerts, taskAlerts(tasks, status.Name)...)
+	status.Alerts = append(status.Alerts, conflictAlerts(status, s.Conflicts)...)
+	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, r.cfg.DivergedStores())...)
 	status.Reasons = status.Unready()
 	status.Cluster = operator.Judge(status)
 	return status, nil

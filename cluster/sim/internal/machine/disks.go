@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/history"
 )
 
 // States in which guarantees are most easily violated.
@@ -94,6 +95,10 @@ func (h *Host) Fatal(l *Life, err error) {
 	}
 	if old, is := errors.AsType[*node.OldCopyError](err); is {
 		h.setAside(old)
+		return
+	}
+	if _, is := errors.AsType[*history.ConflictError](err); is {
+		h.setAside(&node.OldCopyError{Reason: err.Error()}) // the operator chooses the other history
 		return
 	}
 	if !h.Disk.Failed() {
