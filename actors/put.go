@@ -45,6 +45,9 @@ func (a *Activation) put(in Input) (Effects, error) {
 	if err := a.checkPut(step); err != nil {
 		return Effects{}, err
 	}
+	if step.GetListRelations() || step.Relate != nil {
+		return a.putRelations(in, step)
+	}
 	if step.Patch != nil || step.GetDelete() {
 		return a.patchTogether(in, step)
 	}

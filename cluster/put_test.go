@@ -221,9 +221,9 @@ func TestPutsTogetherNeedLevel5(t *testing.T) {
 	}
 }
 
-func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
-	t.Parallel()
-	s := startSite(t, 1, func(cfg *Config) {
+// startSiteWithDiarist starts a node with an admin of all kinds, and one of diaries.
+func startSiteWithDiarist(t *testing.T) *site {
+	return startSite(t, 1, func(cfg *Config) {
 		const rules = "revision: 1\ntokens:\n  - {name: admin, hash: %q, role: admin}\n" +
 			"  - {name: diarist, hash: %q, role: admin, kinds: [diary]}\n"
 		text := fmt.Appendf(nil, rules, access.HashOf("admin"), access.HashOf("diarist"))
@@ -231,7 +231,11 @@ func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	link := s.dial("diarist")
+}
+
+func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
+	t.Parallel()
+	link := startSiteWithDiarist(t).dial("diarist")
 	step := creatingBoth("b")
 	step.Together[0].Kind = "cart"
 	if _, err := putStep(t, link, messages.MethodPut, "diary/a", "", step); actors.CodeOf(err) != actors.CodeForbidden {
@@ -239,4 +243,22 @@ func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
 	}
 	step.Together[0].Kind = "diary"
 	mustPut(t, link, "diary/a", step)
+}
+
+func TestPutsAboutRelationsNeedAccessToAllKinds(t *testing.T) {
+	t.Parallel()
+	s := startSiteWithDiarist(t)
+	mustPut(t, s.dial("diarist"), "diary/a", replacing(nil, 0))
+	for method, step := range map[string]*messages.PutStep{
+		messages.MethodCompare: {ListRelations: true},
+		messages.MethodPut:     {Relate: &messages.OwnRelation{Bucket: "~watched", Key: "cart/b", Method: "Renamed"}},
+	} {
+		if _, err := putStep(t, s.dial("diarist"), method, "diary/a", "", step); actors.CodeOf(err) != actors.CodeForbidden {
+			t.Errorf("%v: got %v, want it to be forbidden", step, err)
+		}
+		_, err := putStep(t, s.dial("admin"), method, "diary/a", "", step)
+		if lacksCommand := step.Relate != nil; lacksCommand != (err != nil) || actors.CodeOf(err) == actors.CodeForbidden {
+			t.Errorf("%v as admin: got %v", step, err)
+		}
+	}
 }

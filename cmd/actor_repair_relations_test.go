@@ -1,6 +1,7 @@
 package cmd_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -122,4 +123,47 @@ func TestReplacedActorIsNeverDeleted(t *testing.T) {
 		c.expect("actor erase cell/machine --yes --no-wait", 0)
 		c.awaitNotes("boss", "good;machine erased;")
 	})
+}
+
+func TestDeletedActorGetsItsRelationsBack(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	eachCellRepair(t, func(c *cellCluster, repair, atomic string) {
+		c.do("worker", "note good")
+		c.do("boss", "note good;subscribe old;subscribe jobs;watch worker")
+		c.do("boss", "unsubscribe old")
+		repair += c.archive()
+		c.do("boss", "delete"+atomic)
+		c.do("worker", "delete")
+		const back = "^  it gets back its subscription to news/jobs.* its watch of cell/worker$"
+		c.expect(repair+" --dry-run", 0, back)
+		if atomic != "" {
+			c.runUntil(repair, "undid transaction", func(interrupt func()) { interrupt() })
+		}
+		c.expect(repair, 0, "it gets back .*its watch of cell/worker$")
+		c.do("planner", "publish old;publish jobs")
+		c.awaitNotes("boss", "good;jobs;")
+		c.await("the watch", func() bool { return strings.Contains(c.expect("export cell", 0), "1 watcher") })
+		c.do("worker", "delete")
+		c.awaitNotes("boss", "good;jobs;worker deleted;")
+	})
+}
+
+func TestRepairsNameTheRelationsThatTheyLeave(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	c := openCells(t)
+	c.do("worker", "note good")
+	c.do("boss", "note good;subscribe first")
+	since := c.archive()
+	c.do("boss", "note bad;unsubscribe first;subscribe second;watch worker")
+	c.expect(cellRepairs["undo"]+since+" --dry-run --quiet", 0, "^warning: these turns made 3 changes to subscriptions and watches")
+	c.expect(cellRepairs["restore"]+since+" --quiet", 0, "^  it no longer has its subscription to news/first$",
+		"^  it keeps its subscription to news/second.* its watch of cell/worker$", ": replaced 1, unchanged 1$",
+		"^warning: the subscriptions or watches of 1 actor may not fit")
+
+	file := filepath.Join(t.TempDir(), "cells.jsonl")
+	c.expect("export cell "+file, 0, "not exported: 1 topic subscription, 1 watched actor")
+	c.do("boss", "delete")
+	c.expect("import "+file, 0, "1 created", "start without timers, subscriptions")
 }

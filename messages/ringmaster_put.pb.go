@@ -55,7 +55,11 @@ type PutStep struct {
 	// The steps of other actors that take effect with this one, as a transaction. Only kind, key and payload are set.
 	Together []*Send `protobuf:"bytes,12,rep,name=together,proto3" json:"together,omitempty"`
 	// A comparison returns PutResult.upgraded_state.
-	ShowUpgraded  bool `protobuf:"varint,13,opt,name=show_upgraded,json=showUpgraded,proto3" json:"show_upgraded,omitempty"`
+	ShowUpgraded bool `protobuf:"varint,13,opt,name=show_upgraded,json=showUpgraded,proto3" json:"show_upgraded,omitempty"`
+	// The step returns the actor's relations that follow the position in after.
+	ListRelations bool `protobuf:"varint,14,opt,name=list_relations,json=listRelations,proto3" json:"list_relations,omitempty"`
+	// The actor subscribes or watches, as its handler would.
+	Relate        *OwnRelation `protobuf:"bytes,15,opt,name=relate,proto3" json:"relate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -181,6 +185,82 @@ func (x *PutStep) GetShowUpgraded() bool {
 	return false
 }
 
+func (x *PutStep) GetListRelations() bool {
+	if x != nil {
+		return x.ListRelations
+	}
+	return false
+}
+
+func (x *PutStep) GetRelate() *OwnRelation {
+	if x != nil {
+		return x.Relate
+	}
+	return nil
+}
+
+// OwnRelation is a subscription or a watch, as the subscriber or watcher stores it.
+type OwnRelation struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Bucket string                 `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
+	// The topic, or KIND/KEY.
+	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Method        string `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnRelation) Reset() {
+	*x = OwnRelation{}
+	mi := &file_ringmaster_put_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnRelation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnRelation) ProtoMessage() {}
+
+func (x *OwnRelation) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_put_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnRelation.ProtoReflect.Descriptor instead.
+func (*OwnRelation) Descriptor() ([]byte, []int) {
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *OwnRelation) GetBucket() string {
+	if x != nil {
+		return x.Bucket
+	}
+	return ""
+}
+
+func (x *OwnRelation) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *OwnRelation) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
 // PutPatch changes single entries instead of a range. The step is rejected, and changes nothing, unless the
 // actor has the expected data. A step that deletes the actor must list all its entries.
 type PutPatch struct {
@@ -196,7 +276,7 @@ type PutPatch struct {
 
 func (x *PutPatch) Reset() {
 	*x = PutPatch{}
-	mi := &file_ringmaster_put_proto_msgTypes[1]
+	mi := &file_ringmaster_put_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +288,7 @@ func (x *PutPatch) String() string {
 func (*PutPatch) ProtoMessage() {}
 
 func (x *PutPatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_put_proto_msgTypes[1]
+	mi := &file_ringmaster_put_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +301,7 @@ func (x *PutPatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPatch.ProtoReflect.Descriptor instead.
 func (*PutPatch) Descriptor() ([]byte, []int) {
-	return file_ringmaster_put_proto_rawDescGZIP(), []int{1}
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PutPatch) GetExpectedState() uint64 {
@@ -257,7 +337,7 @@ type EntryPatch struct {
 
 func (x *EntryPatch) Reset() {
 	*x = EntryPatch{}
-	mi := &file_ringmaster_put_proto_msgTypes[2]
+	mi := &file_ringmaster_put_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -269,7 +349,7 @@ func (x *EntryPatch) String() string {
 func (*EntryPatch) ProtoMessage() {}
 
 func (x *EntryPatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_put_proto_msgTypes[2]
+	mi := &file_ringmaster_put_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -282,7 +362,7 @@ func (x *EntryPatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryPatch.ProtoReflect.Descriptor instead.
 func (*EntryPatch) Descriptor() ([]byte, []int) {
-	return file_ringmaster_put_proto_rawDescGZIP(), []int{2}
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *EntryPatch) GetWrite() *BucketWrite {
@@ -322,13 +402,16 @@ type PutResult struct {
 	Undoes string `protobuf:"bytes,11,opt,name=undoes,proto3" json:"undoes,omitempty"`
 	// The step's state as the master's handlers would see it. Older programs don't set it.
 	UpgradedState []byte `protobuf:"bytes,12,opt,name=upgraded_state,json=upgradedState,proto3,oneof" json:"upgraded_state,omitempty"`
+	// The step was about relations. Older programs don't set it.
+	OfRelations   bool           `protobuf:"varint,13,opt,name=of_relations,json=ofRelations,proto3" json:"of_relations,omitempty"`
+	Relations     []*OwnRelation `protobuf:"bytes,14,rep,name=relations,proto3" json:"relations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutResult) Reset() {
 	*x = PutResult{}
-	mi := &file_ringmaster_put_proto_msgTypes[3]
+	mi := &file_ringmaster_put_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +423,7 @@ func (x *PutResult) String() string {
 func (*PutResult) ProtoMessage() {}
 
 func (x *PutResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_put_proto_msgTypes[3]
+	mi := &file_ringmaster_put_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +436,7 @@ func (x *PutResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResult.ProtoReflect.Descriptor instead.
 func (*PutResult) Descriptor() ([]byte, []int) {
-	return file_ringmaster_put_proto_rawDescGZIP(), []int{3}
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PutResult) GetCreated() bool {
@@ -440,12 +523,26 @@ func (x *PutResult) GetUpgradedState() []byte {
 	return nil
 }
 
+func (x *PutResult) GetOfRelations() bool {
+	if x != nil {
+		return x.OfRelations
+	}
+	return false
+}
+
+func (x *PutResult) GetRelations() []*OwnRelation {
+	if x != nil {
+		return x.Relations
+	}
+	return nil
+}
+
 var File_ringmaster_put_proto protoreflect.FileDescriptor
 
 const file_ringmaster_put_proto_rawDesc = "" +
 	"\n" +
 	"\x14ringmaster_put.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xc4\x03\n" +
+	"ringmaster\x1a\tlog.proto\"\x9c\x04\n" +
 	"\aPutStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12)\n" +
 	"\x10behavior_version\x18\x02 \x01(\x04R\x0fbehaviorVersion\x12\x18\n" +
@@ -460,8 +557,14 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	" \x01(\v2\x14.ringmaster.PutPatchR\x05patch\x12\x16\n" +
 	"\x06undoes\x18\v \x01(\tR\x06undoes\x12,\n" +
 	"\btogether\x18\f \x03(\v2\x10.ringmaster.SendR\btogether\x12#\n" +
-	"\rshow_upgraded\x18\r \x01(\bR\fshowUpgradedB\x0f\n" +
-	"\r_state_digest\"\x82\x01\n" +
+	"\rshow_upgraded\x18\r \x01(\bR\fshowUpgraded\x12%\n" +
+	"\x0elist_relations\x18\x0e \x01(\bR\rlistRelations\x12/\n" +
+	"\x06relate\x18\x0f \x01(\v2\x17.ringmaster.OwnRelationR\x06relateB\x0f\n" +
+	"\r_state_digest\"O\n" +
+	"\vOwnRelation\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06method\x18\x03 \x01(\tR\x06method\"\x82\x01\n" +
 	"\bPutPatch\x12%\n" +
 	"\x0eexpected_state\x18\x01 \x01(\x06R\rexpectedState\x12\x1d\n" +
 	"\n" +
@@ -470,7 +573,7 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\n" +
 	"EntryPatch\x12-\n" +
 	"\x05write\x18\x01 \x01(\v2\x17.ringmaster.BucketWriteR\x05write\x12\x1a\n" +
-	"\bexpected\x18\x02 \x01(\x06R\bexpected\"\xf8\x02\n" +
+	"\bexpected\x18\x02 \x01(\x06R\bexpected\"\xd2\x03\n" +
 	"\tPutResult\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12#\n" +
 	"\rstate_changed\x18\x02 \x01(\bR\fstateChanged\x12\x18\n" +
@@ -484,7 +587,9 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\adeleted\x18\n" +
 	" \x01(\bR\adeleted\x12\x16\n" +
 	"\x06undoes\x18\v \x01(\tR\x06undoes\x12*\n" +
-	"\x0eupgraded_state\x18\f \x01(\fH\x00R\rupgradedState\x88\x01\x01B\x11\n" +
+	"\x0eupgraded_state\x18\f \x01(\fH\x00R\rupgradedState\x88\x01\x01\x12!\n" +
+	"\fof_relations\x18\r \x01(\bR\vofRelations\x125\n" +
+	"\trelations\x18\x0e \x03(\v2\x17.ringmaster.OwnRelationR\trelationsB\x11\n" +
 	"\x0f_upgraded_stateB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
@@ -499,26 +604,29 @@ func file_ringmaster_put_proto_rawDescGZIP() []byte {
 	return file_ringmaster_put_proto_rawDescData
 }
 
-var file_ringmaster_put_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_ringmaster_put_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_ringmaster_put_proto_goTypes = []any{
 	(*PutStep)(nil),     // 0: ringmaster.PutStep
-	(*PutPatch)(nil),    // 1: ringmaster.PutPatch
-	(*EntryPatch)(nil),  // 2: ringmaster.EntryPatch
-	(*PutResult)(nil),   // 3: ringmaster.PutResult
-	(*BucketWrite)(nil), // 4: ringmaster.BucketWrite
-	(*Send)(nil),        // 5: ringmaster.Send
+	(*OwnRelation)(nil), // 1: ringmaster.OwnRelation
+	(*PutPatch)(nil),    // 2: ringmaster.PutPatch
+	(*EntryPatch)(nil),  // 3: ringmaster.EntryPatch
+	(*PutResult)(nil),   // 4: ringmaster.PutResult
+	(*BucketWrite)(nil), // 5: ringmaster.BucketWrite
+	(*Send)(nil),        // 6: ringmaster.Send
 }
 var file_ringmaster_put_proto_depIdxs = []int32{
-	4, // 0: ringmaster.PutStep.entries:type_name -> ringmaster.BucketWrite
-	1, // 1: ringmaster.PutStep.patch:type_name -> ringmaster.PutPatch
-	5, // 2: ringmaster.PutStep.together:type_name -> ringmaster.Send
-	2, // 3: ringmaster.PutPatch.entries:type_name -> ringmaster.EntryPatch
-	4, // 4: ringmaster.EntryPatch.write:type_name -> ringmaster.BucketWrite
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	5, // 0: ringmaster.PutStep.entries:type_name -> ringmaster.BucketWrite
+	2, // 1: ringmaster.PutStep.patch:type_name -> ringmaster.PutPatch
+	6, // 2: ringmaster.PutStep.together:type_name -> ringmaster.Send
+	1, // 3: ringmaster.PutStep.relate:type_name -> ringmaster.OwnRelation
+	3, // 4: ringmaster.PutPatch.entries:type_name -> ringmaster.EntryPatch
+	5, // 5: ringmaster.EntryPatch.write:type_name -> ringmaster.BucketWrite
+	1, // 6: ringmaster.PutResult.relations:type_name -> ringmaster.OwnRelation
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_put_proto_init() }
@@ -528,14 +636,14 @@ func file_ringmaster_put_proto_init() {
 	}
 	file_log_proto_init()
 	file_ringmaster_put_proto_msgTypes[0].OneofWrappers = []any{}
-	file_ringmaster_put_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ringmaster_put_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_put_proto_rawDesc), len(file_ringmaster_put_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

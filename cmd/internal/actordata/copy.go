@@ -21,6 +21,8 @@ type CopyTotals struct {
 	Actors, Entries int
 	// Timers, Tasks and Sends are not copied. Sends are the undelivered ones from or to the actors.
 	Timers, Tasks, Sends int
+	// Watchers and Members are not copied either.
+	Watchers, Members int
 }
 
 // KindCopy collects the actors of one kind from the partitions of a cluster or a backup, and returns them in the
@@ -52,6 +54,8 @@ type partition struct {
 	// states stores a key, version and state for each actor, and entries a bucket, key and value for each
 	// entry. counts stores a key, and the number and size of the entries, for each actor with entries.
 	states, entries, counts run
+	// relations stores a key, and the position and value of an entry, for each subscription and watch.
+	relations run
 	// counted is the actor of the last entry, which has count entries of that many bytes so far.
 	counted      string
 	count, bytes uint64
@@ -135,7 +139,7 @@ func (c *KindCopy) Add(chunk *messages.BackupChunk) error {
 	if chunk.GetLast() {
 		p.endCount()
 	}
-	if err := c.write(&p.states, &p.entries, &p.counts); err != nil {
+	if err := c.write(&p.states, &p.entries, &p.counts, &p.relations); err != nil {
 		return err
 	}
 	if c.Progress != nil {
@@ -174,15 +178,21 @@ func (c *KindCopy) addRow(p *partition, row *messages.Row) error {
 		p.states.addBytes([]byte(parsed.Key), binary.AppendUvarint(nil, max(value.GetBehaviorVersion(), 1)), value.GetState())
 		c.totals.Actors++
 	case *messages.TimerChange:
-		if !protocol.IsScheduleTimer(parsed.Name) { // the program sets those again
+		if isOwnTimer(value) {
 			c.totals.Timers++
 		}
 	case *messages.Work:
 		c.totals.Tasks++
 	case *messages.Send:
-		c.totals.Sends++
+		if IsOwnSend(value) {
+			c.totals.Sends++
+		}
 	case nil:
-		if parsed.Sort != "bucket" || protocol.IsRelationBucket(parsed.Name) {
+		if parsed.Sort != "bucket" {
+			return nil
+		}
+		if protocol.IsRelationBucket(parsed.Name) {
+			c.addRelation(p, row, parsed)
 			return nil
 		}
 		if parsed.Key != p.counted {
@@ -194,6 +204,30 @@ func (c *KindCopy) addRow(p *partition, row *messages.Row) error {
 		c.totals.Entries++
 	}
 	return nil
+}
+
+func (c *KindCopy) addRelation(p *partition, row *messages.Row, parsed *rows.Parsed) {
+	switch {
+	case isOwnRelation(parsed.Name):
+		p.relations.addBytes([]byte(parsed.Key), bytes.SplitN(row.GetKey(), []byte{0}, 3)[2], row.GetValue())
+	case parsed.Name == protocol.WatchersBucket:
+		c.totals.Watchers++
+	case parsed.Name == protocol.MembersBucket:
+		c.totals.Members++
+	}
+}
+
+// isOwnTimer reports whether a handler has set a timer. The runtime sets the others again.
+func isOwnTimer(c *messages.TimerChange) bool {
+	return !protocol.IsScheduleTimer(c.GetName()) && !protocol.IsRuntimeTimer(c)
+}
+
+// IsOwnSend reports whether a send leads to a handler of the application.
+func IsOwnSend(s *messages.Send) bool {
+	if protocol.IsHiddenKind(s.GetKind()) {
+		return s.GetMethod() == protocol.TopicPublish
+	}
+	return !protocol.IsRelationMethod(s.GetMethod())
 }
 
 func (c *KindCopy) selects(kind, key string) bool {

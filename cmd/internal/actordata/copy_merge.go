@@ -9,13 +9,15 @@ import (
 	"io"
 	"iter"
 	"slices"
+	"strings"
 )
 
 // CopiedActor is an actor in a copy.
 type CopiedActor struct {
 	Actor
 	// Buckets iterates over its entries, in order. Any goroutine may use it until the copy is closed.
-	Buckets iter.Seq2[*Entry, error]
+	Buckets   iter.Seq2[*Entry, error]
+	Relations Relations
 }
 
 // stored is Actors without the effects of prepared turns.
@@ -26,8 +28,9 @@ func (c *KindCopy) stored() iter.Seq2[CopiedActor, error] {
 			cur := &cursor{
 				file: c.file, entries: slices.Clone(p.entries.parts),
 				states: newRecords(c.file, p.states.parts), counts: newRecords(c.file, p.counts.parts),
+				relations: newRecords(c.file, p.relations.parts),
 			}
-			if err := errors.Join(cur.states.next(), cur.counts.next()); err != nil {
+			if err := errors.Join(cur.states.next(), cur.counts.next(), cur.relations.next()); err != nil {
 				yield(CopiedActor{}, err)
 				return
 			}
@@ -87,8 +90,8 @@ func (l *Lookup) Find(key string) (*Snapshot, error) {
 
 // cursor reads the actors of one partition.
 type cursor struct {
-	file           io.ReaderAt
-	states, counts *records
+	file                      io.ReaderAt
+	states, counts, relations *records
 	// entries locates the bucket entries of the remaining actors.
 	entries []part
 }
@@ -114,6 +117,13 @@ func (c *cursor) take() (a CopiedActor, err error) {
 		a.Entries = int(number(c.counts.fields[0]))
 		parts, c.entries = cut(c.entries, int64(number(c.counts.fields[1])))
 		err = errors.Join(err, c.counts.next())
+	}
+	for err == nil && c.relations.key != "" && c.relations.key <= a.Key {
+		if c.relations.key == a.Key {
+			bucket, key, _ := strings.Cut(string(c.relations.fields[0]), "\x00")
+			a.Relations = a.Relations.with(Relation{bucket, key}, c.relations.fields[1])
+		}
+		err = c.relations.next()
 	}
 	a.Buckets = func(yield func(*Entry, error) bool) {
 		if len(parts) == 0 {

@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,18 +22,18 @@ func (c *KindCopy) FinishTransactions() {
 			c.totals.Timers += timersAdded(t)
 		}
 		for _, s := range t.GetSends() {
-			if own || c.selects(s.GetKind(), s.GetKey()) {
+			if IsOwnSend(s) && (own || c.selects(s.GetKind(), s.GetKey())) {
 				c.totals.Sends++
 			}
 		}
 	}
 }
 
-// timersAdded returns how many more timers a turn sets than it removes, without those of schedules.
+// timersAdded returns how many more timers a turn sets than it removes, without those of the runtime.
 func timersAdded(t *messages.Turn) (added int) {
 	for _, c := range t.GetTimers() {
 		switch {
-		case protocol.IsScheduleTimer(c.GetName()):
+		case !isOwnTimer(c):
 		case c.GetTimer() != nil && c.GetWasDue() == 0:
 			added++
 		case c.GetTimer() == nil && c.GetWasDue() != 0:
@@ -103,5 +102,5 @@ func afterTurn(stored CopiedActor, t *messages.Turn) (a CopiedActor, exists bool
 		}
 		s.Entries++
 	}
-	return CopiedActor{Actor: s.Actor, Buckets: s.entries}, s.Exists, nil
+	return CopiedActor{Actor: s.Actor, Buckets: s.entries, Relations: stored.Relations.after(t)}, s.Exists, nil
 }

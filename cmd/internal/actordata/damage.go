@@ -24,6 +24,8 @@ type Damage struct {
 	RevivedBy string
 	// Repair is the newest later turn of any repair; its message is nil if there is none.
 	Repair Turn
+	// Ended has the relations that the first deletion after Before has ended; nil without a deletion.
+	Ended Relations
 
 	// unchecked is set until the result of Repair was compared with Before.
 	unchecked bool
@@ -118,6 +120,9 @@ func (d *Damage) add(t Turn, selected bool) error {
 	}
 	if t.GetErasure() != nil && d.Before != nil {
 		d.Erased, d.RevivedBy = t.Time, ""
+	}
+	if d.Ended == nil && d.Before != nil {
+		d.Ended = endedBy(t.Turn)
 	}
 	d.turns++
 	return d.Newest.apply(t.Turn)

@@ -68,6 +68,9 @@ func (h *History) After(position int) *Snapshot { return h.Before(position + 1) 
 // Newest returns the actor after all turns.
 func (h *History) Newest() *Snapshot { return h.Before(len(h.turns)) }
 
+// Ended returns the relations that the turn at a position has ended; nil unless it is a deletion.
+func (h *History) Ended(position int) Relations { return endedBy(h.turns[position]) }
+
 // Change describes the turn at a position.
 func (h *History) Change(position int) (Change, error) {
 	return h.Before(position).changeBy(h.turns[position])

@@ -57,7 +57,7 @@ func (s *TurnSorter) Close() { s.runs.Close() }
 func trimmed(t *messages.Turn) *messages.Turn {
 	kept := &messages.Turn{
 		Key: t.GetKey(), Method: t.GetMethod(), BehaviorVersion: t.GetBehaviorVersion(),
-		State: t.GetState(), Buckets: protocol.DataWrites(t), Erasure: t.GetErasure(),
+		State: t.GetState(), Buckets: protocol.DataWrites(t), Erasure: t.GetErasure(), Sends: endingSends(t),
 	}
 	if t.GetMethod() == messages.MethodPut {
 		kept.Reply = t.GetReply()

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
@@ -156,6 +157,9 @@ func (r *reporter) end(j *importer.Journal, flags []string, unknown []importer.F
 	printErr := r.env.Print(&r.o.out, s, func(page *term.Page) { r.text(page, s) }, func() []string { return []string{r.in.name} })
 	if printErr != nil {
 		return errors.Join(err, printErr)
+	}
+	if created := outcomes[actordata.Created]; s.Counts[created] > r.before.Counts[created] {
+		r.env.Say("created actors start without timers, subscriptions to topics, watches or members; an export has none")
 	}
 	switch {
 	case s.forgotten:

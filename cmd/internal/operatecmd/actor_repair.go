@@ -76,6 +76,10 @@ type repair struct {
 	counts, transactions tally
 	// putBack, if not nil, collects the actors that the repair changes.
 	putBack map[actors.ActorID]bool
+	revived revivals
+	// postponed and mismatches sum up the results.
+	postponed  []postponedWatch
+	mismatches int
 }
 
 // tally counts the results by their action.
@@ -96,6 +100,9 @@ type repaired struct {
 	err       error
 	// printTurns, if not nil, prints the turns that stay if the actor is skipped.
 	printTurns func() error
+	postponed  []postponedWatch
+	// mismatch is set if the actor's relations differ from those of its earlier data.
+	mismatch bool
 }
 
 // repairedBy describes the result of a write.
@@ -111,11 +118,11 @@ func repairedBy(key string, result actordata.Result, err error) repaired {
 }
 
 // run does the work, and prints a summary that starts with source.
-func (p *repair) run(source string, work func() error) error {
+func (p *repair) run(ctx context.Context, source string, work func() error) error {
 	if p.undo != "" && !p.options.DryRun {
 		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
 	}
-	err := work()
+	err := p.finishRelations(ctx, work())
 	return errors.Join(err, p.printSummary(source, err))
 }
 
@@ -164,6 +171,10 @@ func (p *repair) record(r repaired) error {
 		r.detail = term.Printable(r.err.Error())
 	}
 	p.counts[r.action]++
+	p.postponed = append(p.postponed, r.postponed...)
+	if r.mismatch {
+		p.mismatches++
+	}
 	if p.putBack != nil && (r.action == replaced || r.action == created || r.action == deleted) {
 		p.putBack[id] = true
 	}

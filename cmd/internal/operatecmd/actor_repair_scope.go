@@ -28,7 +28,8 @@ type repairScope struct {
 	output             cli.Output
 	memory             repairMemory
 	// unseen has the actors of only and except that the repair has not found in its source.
-	unseen map[actors.ActorID]bool
+	unseen  map[actors.ActorID]bool
+	revived revivals
 }
 
 func (s *repairScope) addScopeFlags(c *cobra.Command) {
@@ -50,6 +51,7 @@ func (s *repairScope) parse(arg string) (err error) {
 	if err := cmp.Or(err, s.output.Check()); err != nil {
 		return err
 	}
+	s.revived = revivals{}
 	s.unseen = map[actors.ActorID]bool{}
 	for i, name := range slices.Concat(s.only, s.except) {
 		id, err := kindOrActor(name)

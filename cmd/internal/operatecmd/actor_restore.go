@@ -51,6 +51,9 @@ The command undoes the actors' archived transactions whole. If one has other
 actors too, it lists that and needs --split-transactions. To put back only
 what one method has damaged, use 'ringmaster actor undo'.
 
+An actor that exists keeps its subscriptions and watches, and the command names
+those that differ from the backup. A deleted actor gets those of the backup.
+
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
 the command again.`,
@@ -155,7 +158,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	p := &repair{
 		env: r.env, nodes: nodes, cluster: cluster, id: r.id, progress: r.env.Progress(), format: r.output.Format,
 		types:   map[string]*actordata.Types{r.id.Kind: types},
-		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes}, again: "run the same command again",
+		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes}, again: "run the same command again", revived: r.revived,
 	}
 	// A cluster that cannot report its schedule is restored all the same, as one without an archive is.
 	archiving, err := askArchiving(ctx, nodes)
@@ -174,7 +177,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if err := guard.before(ctx); err != nil {
 		return err
 	}
-	err = p.run("from "+source, func() error {
+	err = p.run(ctx, "from "+source, func() error {
 		if whole := guard.whole; whole != nil {
 			return whole.run(ctx, r, p, r.merge(data, whole.keys))
 		}
@@ -265,7 +268,7 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 	}
 	return func(yield func(repairJob, error) bool) {
 		for a, err := range r.merge(data, listed) {
-			write := func() repaired { return r.overwrite(ctx, p, a) }
+			write := func() repaired { return p.withRelations(ctx, r.overwrite(ctx, p, a), savedRelations(a)) }
 			if !yield(repairJob{len(a.State), func() repaired { return r.one(a, write) }}, err) {
 				return
 			}
@@ -324,6 +327,10 @@ func (r *actorRestore) one(a actordata.CopiedActor, write func() repaired) repai
 	return done
 }
 
+func savedRelations(a actordata.CopiedActor) formerRelations {
+	return formerRelations{actor: a.ID(), known: a.Relations, complete: true}
+}
+
 const notSavedText = "not in the backup"
 
 // overwrite gives an actor its saved data, whatever it has.
@@ -373,7 +380,7 @@ func (r *actorRestore) deleteNewActor(ctx context.Context, p *repair, a actordat
 
 // advise says what is left to do, and returns the command's error.
 func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
-	if work := workText(source); work != "" {
+	if work := workText(source, 0, 0); work != "" {
 		r.env.Say("not restored from the backup: %s", work)
 	}
 	if p.counts[kept] > 0 {

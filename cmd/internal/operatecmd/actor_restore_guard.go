@@ -195,7 +195,11 @@ func (g *restoreGuard) replay(ctx context.Context, later *laterTransactions) (er
 	named := func(p pointintime.Part) bool { return p.Changed && r.names(p.Actor) && !r.spares(p.Actor) }
 	ofKind := func(p pointintime.Part) bool { return p.Actor.Kind == r.id.Kind }
 	later.state, err = archive.Replay(ctx, pointintime.Config{
-		Since: later.from, At: archive.Latest(), Only: r.id, Keep: func(pointintime.Turn) (bool, error) { return true, nil },
+		Since: later.from, At: archive.Latest(), Only: r.id,
+		Keep: func(t pointintime.Turn) (bool, error) {
+			r.revived.add(t, later.from)
+			return true, nil
+		},
 		Transactions: func(tx *pointintime.Transaction) {
 			later.transacts = later.transacts || slices.ContainsFunc(tx.Parts, ofKind)
 			if tx.Decided.After(g.since) && slices.ContainsFunc(tx.Parts, named) && r.memory.take(partBytes*len(tx.Parts)) {

@@ -73,7 +73,7 @@ func (w *wholeRestore) run(ctx context.Context, r *actorRestore, p *repair, save
 			if err == nil {
 				newest, err = lookup.Find(a.Key)
 			}
-			write := func() repaired { return w.write(ctx, p, newest, a.Snapshot()) }
+			write := func() repaired { return p.withRelations(ctx, w.write(ctx, p, newest, a.Snapshot()), savedRelations(a)) }
 			if !yield(repairJob{len(a.State) + newest.MemoryBytes(), func() repaired { return r.one(a, write) }}, err) {
 				return
 			}

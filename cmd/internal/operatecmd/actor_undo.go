@@ -44,7 +44,8 @@ func UndoTurns(env *cli.Env) *cobra.Command {
 		Short: "Put back the actors that a method or a release has changed",
 		Long: `Finds, in the archive of the log, the actors that a method has changed in a
 period. It gives each one the state and buckets that it had before its first
-such turn. Sends, events, timers and tasks stay as they are.
+such turn. Sends, events, timers and tasks stay as they are. So do
+subscriptions and watches, except that a deleted actor gets its own back.
 
 --release selects the turns that a release ran, and needs no period. With
 --if-different, the fixed program runs them again, and selects only those
@@ -146,7 +147,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 	}
 	p := &repair{
 		env: u.env, nodes: nodes, cluster: cluster, types: kinds, id: id, progress: u.env.Progress(), format: u.turns.output.Format,
-		options: actordata.Options{DryRun: u.dryRun || !u.yes},
+		options: actordata.Options{DryRun: u.dryRun || !u.yes}, revived: u.turns.revived,
 	}
 	if u.turns.split {
 		p.putBack = map[actors.ActorID]bool{}
@@ -161,7 +162,11 @@ func (u *actorUndo) run(ctx context.Context) error {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}
 	u.warnOfSends(found)
-	err = p.run(u.turns.text(found.end), func() error {
+	if found.relations > 0 {
+		fmt.Fprintf(u.env.Err, "warning: these turns made %s to subscriptions and watches; the actors that remain keep those\n",
+			english.Count(found.relations, "change"))
+	}
+	err = p.run(ctx, u.turns.text(found.end), func() error {
 		if err := u.undoSteps(ctx, p, found.plan); err != nil {
 			return err
 		}
@@ -188,6 +193,9 @@ func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns, r
 				job.bytes = d.Before.MemoryBytes() + d.After.MemoryBytes() + d.Newest.MemoryBytes()
 				job.run = func() repaired {
 					done := u.one(ctx, p, d)
+					if d.Before.Exists {
+						done = p.withRelations(ctx, done, formerRelations{actor: d.Before.ID(), known: d.Ended})
+					}
 					done.printTurns = func() error { return u.printTurns(ctx, p, reader, d) }
 					return done
 				}
@@ -276,7 +284,7 @@ func describeUndo(ctx context.Context, p *repair, d *actordata.Damage, result ac
 	case deleted:
 		done.detail = "it did not exist before"
 	case created:
-		done.detail += "; it gets no timers back"
+		done.detail += "; it gets no timers, watchers or members back"
 	default:
 		done.detail += p.fieldChanges(ctx, d.Newest.Actor, d.Before.Actor)
 	}

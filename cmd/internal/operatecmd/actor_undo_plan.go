@@ -188,6 +188,7 @@ func (plan *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive
 // turns from just before the period.
 func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (precedes bool) {
 	s := plan.selection
+	s.revived.add(t, s.since.Time)
 	part := t.Part()
 	inSelected := t.Transaction != nil && plan.selected[t.Transaction.ID]
 	if inSelected && !s.selects(part) {

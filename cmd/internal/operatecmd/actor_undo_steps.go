@@ -36,7 +36,9 @@ func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) er
 		return err
 	}
 	for _, id := range plan.sortedActors() {
-		result := u.describePlanned(ctx, p, id, plan.members[id])
+		a := plan.members[id]
+		former := formerRelations{actor: id, known: a.endedRelations()}
+		result := p.withRelations(ctx, u.describePlanned(ctx, p, id, a), former)
 		result.kind, result.key = id.Kind, id.Key
 		if err := p.record(result); err != nil {
 			return err

@@ -55,3 +55,14 @@ func emptyIfAbsent(s *actordata.Snapshot, exists bool) *actordata.Snapshot {
 	s.Exists = s.Exists || exists
 	return s
 }
+
+// endedRelations returns the relations that the oldest undone deletion has ended.
+func (a *plannedActor) endedRelations() actordata.Relations {
+	for _, c := range a.changes {
+		undone := (c.canceled && c.selected) || (c.step != nil && c.step.done)
+		if ended := a.history.Ended(c.position); undone && ended != nil && a.exists && !c.erased() {
+			return ended
+		}
+	}
+	return nil
+}

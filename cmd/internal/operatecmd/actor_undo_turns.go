@@ -164,9 +164,9 @@ func (f *selectedTurns) close() {
 }
 
 func (f *selectedTurns) effectsText() string {
-	names := []string{"send", "task", "task cancellation", "event", "timer change", "topic or watch change"}
+	names := []string{"send", "task", "task cancellation", "event", "timer change"}
 	var list []string
-	for i, n := range []int{f.sends, f.tasks, f.cancellations, f.events, f.timers, f.relations} {
+	for i, n := range []int{f.sends, f.tasks, f.cancellations, f.events, f.timers} {
 		if n > 0 {
 			list = append(list, english.Count(n, names[i]))
 		}
@@ -316,6 +316,7 @@ func (s *turnSelection) checkTimes(state *pointintime.State) error {
 func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 	part := t.Part()
 	s.see(part.Actor)
+	s.revived.add(t, s.since.Time)
 	selected := s.selects(part)
 	if selected {
 		f.countEffects(t.Turn)
@@ -358,8 +359,7 @@ func (f *selectedTurns) countEffects(t *messages.Turn) {
 	f.cancellations += len(t.GetCanceledTasks()) + len(t.GetStoppedTasks())
 	f.events += len(t.GetEvents())
 	for _, send := range t.GetSends() {
-		ofRelation := protocol.IsHiddenKind(send.GetKind()) && send.GetMethod() != protocol.TopicPublish
-		if ofRelation || protocol.IsRelationMethod(send.GetMethod()) {
+		if !actordata.IsOwnSend(send) {
 			continue
 		}
 		f.sends++

@@ -114,12 +114,13 @@ func entriesText(n int) string {
 	return fmt.Sprintf("%d bucket entries", n)
 }
 
-// workText lists the unfinished work of the actors; "" if there is none.
-func workText(t actordata.CopyTotals) string {
+// workText lists the unfinished work and the relations of the actors; "" if there are none.
+func workText(t actordata.CopyTotals, subscriptions, watches int) string {
+	nouns := []string{"timer", "unfinished task", "undelivered send", "topic subscription", "watched actor", "watcher", "member"}
 	var list []string
-	for i, n := range []int{t.Timers, t.Tasks, t.Sends} {
+	for i, n := range []int{t.Timers, t.Tasks, t.Sends, subscriptions, watches, t.Watchers, t.Members} {
 		if n > 0 {
-			list = append(list, english.Count(n, []string{"timer", "unfinished task", "undelivered send"}[i]))
+			list = append(list, english.Count(n, nouns[i]))
 		}
 	}
 	return strings.Join(list, ", ")

@@ -20,6 +20,8 @@ type exportWriter struct {
 	actors, entries, older, newer, binary int
 	// omitted counts the bucket entries that CSV lacks.
 	omitted int
+	// subscriptions and watches count those of the actors, which no format has.
+	subscriptions, watches int
 }
 
 // byteOrderMark makes spreadsheets read a file as UTF-8.
@@ -74,6 +76,7 @@ func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write
 			return err
 		}
 		w.actors++
+		w.countRelations(a.Relations)
 		if w.actors%256 == 0 {
 			w.progress.Update(fmt.Sprintf("wrote %s of %s actors",
 				term.Thousands(int64(w.actors)), term.Thousands(int64(data.Totals().Actors))))
@@ -110,4 +113,14 @@ func (w *exportWriter) writeLines(ctx context.Context, out io.Writer, a actordat
 		w.entries++
 	}
 	return nil
+}
+
+func (w *exportWriter) countRelations(relations actordata.Relations) {
+	for r := range relations {
+		if _, isWatch := r.Watched(); isWatch {
+			w.watches++
+		} else {
+			w.subscriptions++
+		}
+	}
 }

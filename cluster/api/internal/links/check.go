@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
@@ -41,6 +43,9 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 		for _, other := range dispatch.PutTogether(c) {
 			problem = cmp.Or(problem, permit(caller, access.RouteLinkCall, other.GetKind(), other.GetKey(), messages.MethodPut))
 		}
+		if caller.Kinds != nil && putsRelations(c) {
+			problem = cmp.Or(problem, permit(caller, access.RouteLinkCall, "", "", c.GetMethod()))
+		}
 		if problem != nil {
 			break
 		}
@@ -58,6 +63,16 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 		return nil, dispatch.NoCluster()
 	}
 	return m, nil
+}
+
+// putsRelations reports whether a call lists or adds subscriptions and watches, which can reach actors of any kind.
+func putsRelations(c *messages.Call) bool {
+	if !messages.IsBuiltin(c.GetMethod()) {
+		return false
+	}
+	step := &messages.PutStep{}
+	_ = proto.Unmarshal(c.GetPayload(), step) // the master rejects an invalid step
+	return step.GetListRelations() || step.Relate != nil
 }
 
 // permitQuestion returns the reply to a question that the client may not ask, else nil.
