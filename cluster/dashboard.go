@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
 
@@ -19,7 +20,8 @@ func (p *parts) openActivity() {
 	p.turns = turnwatch.New(p.cfg.Behaviors)
 	p.turns.Clock = func() int64 { return int64(time.Since(p.started)) }
 	p.activity = activity.Open(activity.Config{
-		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release, Calls: p.callStats, Turns: p.turnStats, Logger: p.logger,
+		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release, Checksum: machine.Checksum(),
+		Calls: p.callStats, Turns: p.turnStats, Logger: p.logger,
 	}, p.started)
 }
 

@@ -209,3 +209,26 @@ func TestUndoByRelease(t *testing.T) {
 	s.expectOf(fixed, undo+"v2 --if-different --yes", 0, "1 turn stored nothing.*points/wrong.*31 -> 5.*: replaced 1, left out 1\n")
 	s.expect("actor history points/old --since 1h", 0, `Earn .* v1$`)
 }
+
+func TestUndoRefusesANameWithTwoBuilds(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	s := openPoints(t, dir, "v1", points(false))
+	s.archive()
+	s.expect(`call points/right Earn 13`, 0)
+	if err := s.local.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	// The test has only one executable.
+	const otherBuild = `{"deploys":[{"time":"2020-01-01T00:00:00Z","release":"v1","checksum":"good"}]}`
+	if err := os.WriteFile(filepath.Join(dir, "n1", "activity.json"), []byte(otherBuild), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s = openPoints(t, dir, "v1", points(true))
+	s.expect(`call points/wrong Earn 13`, 0)
+	const undo = "actor undo points --release v1 --yes "
+	advice := s.expect(undo, cmd.ExitCheck, "2 different builds ran as release v1")
+	s.expect(undo+"--approximate --dry-run", 0, ": would delete 2;")
+	s.expect(undo+regexp.MustCompile(`--since \S+ --until now`).FindString(advice), 0, "^deleted points/wrong", ": deleted 1$")
+}

@@ -29,7 +29,18 @@ type ReleaseView struct {
 	// Nodes run it now. Without any, Ended is when the last node started another release.
 	Nodes []string  `json:"nodes"`
 	Ended time.Time `json:"ended,omitzero"`
+	// Builds has the executables that ran under the name, oldest first.
+	Builds []BuildPeriod `json:"builds,omitempty"`
 	TurnFigures
+}
+
+// BuildPeriod is a time in which any node ran an executable.
+type BuildPeriod struct {
+	// Checksum is Deploy.Checksum.
+	Checksum string    `json:"checksum"`
+	Started  time.Time `json:"started"`
+	// Ended is zero while a node runs it.
+	Ended time.Time `json:"ended,omitzero"`
 }
 
 // MethodComparison has the turns of a method in two releases.
@@ -75,4 +86,6 @@ type PastLoad struct {
 type Deploy struct {
 	Time    time.Time `json:"time"`
 	Release string    `json:"release"`
+	// Checksum identifies the executable. Older programs don't record it.
+	Checksum string `json:"checksum,omitempty"`
 }

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"encoding/hex"
 	"hash/crc32"
 	"io"
@@ -61,27 +62,47 @@ var Release = sync.OnceValue(func() string {
 	if !ok {
 		info = &debug.BuildInfo{}
 	}
-	return releaseOf(info, executableChecksum)
+	return releaseOf(info, Checksum)
 })
 
-// releaseOf returns a program's tag or commit. Without one, or with uncommitted changes, a checksum tells builds apart.
+// releaseOf returns a program's tag or commit. A checksum tells builds apart if that does not determine the code.
 func releaseOf(info *debug.BuildInfo, checksum func() string) string {
 	commit, changed := strings.CutSuffix(SourceCommit(info, info.Main.Path), "+changes")
 	tag := info.Main.Version
-	switch {
-	case commit == "" || len(commit) > ReleaseBytesMax:
-		return "build-" + checksum()
-	case changed:
-		return commit + "+" + checksum()
-	case strings.HasPrefix(tag, "v") && !pseudoVersion.MatchString(tag) && len(tag) <= ReleaseBytesMax:
-		return tag
+	suffix := ""
+	if changed || hasOtherInputs(info) {
+		suffix = "+" + checksum()
 	}
-	return commit
+	switch {
+	case commit == "" || len(commit+suffix) > ReleaseBytesMax:
+		return "build-" + checksum()
+	case !changed && strings.HasPrefix(tag, "v") && !pseudoVersion.MatchString(tag) && len(tag+suffix) <= ReleaseBytesMax:
+		return tag + suffix
+	}
+	return commit + suffix
 }
 
+// hasOtherInputs reports whether a build has used build tags, variables from the linker, or modules in local directories.
+func hasOtherInputs(info *debug.BuildInfo) bool {
+	changesCode := func(s debug.BuildSetting) bool {
+		return s.Key == "-tags" || (s.Key == "-ldflags" && strings.Contains(s.Value, "-X"))
+	}
+	isLocal := func(m *debug.Module) bool {
+		version := cmp.Or(m.Replace, m).Version
+		return version == "" || version == "(devel)"
+	}
+	return slices.ContainsFunc(info.Settings, changesCode) || slices.ContainsFunc(info.Deps, isLocal)
+}
+
+// Checksum identifies this program's executable.
+var Checksum = sync.OnceValue(executableChecksum)
+
 func executableChecksum() string {
-	name, _ := os.Executable() // Open reports an empty name
-	file, err := os.Open(name)
+	file, err := os.Open("/proc/self/exe") // its path may have the next build already
+	if err != nil {
+		name, _ := os.Executable() // Open reports an empty name
+		file, err = os.Open(name)
+	}
 	if err != nil {
 		return "unknown"
 	}

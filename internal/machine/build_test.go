@@ -67,3 +67,22 @@ func TestReleaseNames(t *testing.T) {
 		}
 	}
 }
+
+func TestBuildsOfOneCommitHaveDifferentNames(t *testing.T) {
+	for _, test := range []struct {
+		info debug.BuildInfo
+		want string
+	}{
+		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-tags", Value: "beta"}}}, "v1.4.0+sum"},
+		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-ldflags", Value: "-s -X main.fee=2"}}}, "v1.4.0+sum"},
+		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-ldflags", Value: "-s -w"}}}, "v1.4.0"},
+		{debug.BuildInfo{Deps: []*debug.Module{{Version: "v1.0.0", Replace: &debug.Module{Path: "../fees"}}}}, "v1.4.0+sum"},
+		{debug.BuildInfo{Deps: []*debug.Module{{Version: "(devel)"}}}, "v1.4.0+sum"},
+		{debug.BuildInfo{Deps: []*debug.Module{{Version: "v1.0.0"}}}, "v1.4.0"},
+	} {
+		test.info.Main = debug.Module{Path: "shop", Version: "v1.4.0"}
+		if got := releaseOf(&test.info, func() string { return "sum" }); got != test.want {
+			t.Errorf("%v: got %q, want %q", &test.info, got, test.want)
+		}
+	}
+}

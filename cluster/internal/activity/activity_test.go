@@ -171,3 +171,28 @@ func TestAlertsLastAsLongAsTheirProblems(t *testing.T) {
 		}
 	}
 }
+
+func TestBuildsWithOneNameAreToldApart(t *testing.T) {
+	at := func(minutes int) time.Time { return noon.Add(time.Duration(minutes) * time.Minute) }
+	deployAll := func(delay int) *process {
+		p := startProcess(t.TempDir(), "v1", noon)
+		for i, checksum := range []string{"good", "good", "bad", "good"} {
+			cfg := p.Own.cfg
+			cfg.Checksum = checksum
+			p.Own = Open(cfg, at(10*i+delay))
+			p.Own.save()
+		}
+		return p
+	}
+	p := deployAll(0)
+	p.meet(map[string]*process{"n2": deployAll(1)})
+	view, err := p.releases(t.Context(), "", "")
+	want := []apitypes.BuildPeriod{
+		{Checksum: "good", Started: at(0), Ended: at(21)},
+		{Checksum: "bad", Started: at(20), Ended: at(31)},
+		{Checksum: "good", Started: at(30)},
+	}
+	if err != nil || !slices.Equal(view.Releases[0].Builds, want) {
+		t.Errorf("got %+v, %v", view, err)
+	}
+}

@@ -33,6 +33,8 @@ type Config struct {
 	// Dir is empty for a record that is only in memory.
 	Dir           string
 	Node, Release string
+	// Checksum identifies the executable.
+	Checksum string
 	// Calls and Turns return the counts since the node started.
 	Calls, Turns func() []apitypes.CallStats
 	Logger       *slog.Logger
@@ -40,7 +42,7 @@ type Config struct {
 
 // record is the content of the file. Other nodes get one of its parts, with the deploys.
 type record struct {
-	// Deploys has each start with another release, oldest first.
+	// Deploys has each start with another release or executable, oldest first.
 	Deploys []apitypes.Deploy `json:"deploys"`
 	// Turns is indexed by release.
 	Turns map[string]byMethod `json:"turns,omitempty"`
@@ -103,8 +105,8 @@ func Open(cfg Config, now time.Time) *Recorder {
 		cfg.Logger.Warn("cannot read the history of the load; starting a new one", "file", fileName, "error", err)
 	}
 	deploys := r.record.Deploys
-	if len(deploys) == 0 || deploys[len(deploys)-1].Release != cfg.Release {
-		deploys = append(deploys, apitypes.Deploy{Time: now.UTC().Truncate(time.Millisecond), Release: cfg.Release})
+	if len(deploys) == 0 || deploys[len(deploys)-1].Release != cfg.Release || deploys[len(deploys)-1].Checksum != cfg.Checksum {
+		deploys = append(deploys, apitypes.Deploy{Time: now.UTC().Truncate(time.Millisecond), Release: cfg.Release, Checksum: cfg.Checksum})
 	}
 	r.record.Deploys = deploys[max(0, len(deploys)-deploysMax):]
 	recent := map[string]byMethod{}

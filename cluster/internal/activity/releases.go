@@ -43,11 +43,16 @@ func (all releaseSums) add(node string, part record) {
 		if r.Started.IsZero() || d.Time.Before(r.Started) {
 			r.Started = d.Time
 		}
+		period := apitypes.BuildPeriod{Checksum: d.Checksum, Started: d.Time}
 		if i == len(part.Deploys)-1 {
 			r.Nodes = append(r.Nodes, node)
-		} else if end := part.Deploys[i+1].Time; end.After(r.Ended) {
-			r.Ended = end
+		} else {
+			period.Ended = part.Deploys[i+1].Time
 		}
+		if period.Ended.After(r.Ended) {
+			r.Ended = period.Ended
+		}
+		r.Builds = append(r.Builds, period)
 	}
 }
 
@@ -103,11 +108,30 @@ func baseline(candidates []string, histories [][]apitypes.Deploy, before time.Ti
 func (r *release) view() apitypes.ReleaseView {
 	v := r.ReleaseView
 	v.TurnFigures = figuresOf(r.turns.sum())
+	v.Builds = mergePeriods(v.Builds)
 	slices.Sort(v.Nodes)
 	if len(v.Nodes) > 0 {
 		v.Ended = time.Time{}
 	}
 	return v
+}
+
+// mergePeriods joins the overlapping periods of each executable.
+func mergePeriods(periods []apitypes.BuildPeriod) (merged []apitypes.BuildPeriod) {
+	slices.SortFunc(periods, func(a, b apitypes.BuildPeriod) int { return a.Started.Compare(b.Started) })
+	for _, p := range periods {
+		i := slices.IndexFunc(merged, func(m apitypes.BuildPeriod) bool {
+			return m.Checksum == p.Checksum && (m.Ended.IsZero() || !m.Ended.Before(p.Started))
+		})
+		switch {
+		case i < 0:
+			merged = append(merged, p)
+		case merged[i].Ended.IsZero():
+		case p.Ended.IsZero(), p.Ended.After(merged[i].Ended):
+			merged[i].Ended = p.Ended
+		}
+	}
+	return merged
 }
 
 func figuresOf(c Counts) apitypes.TurnFigures {

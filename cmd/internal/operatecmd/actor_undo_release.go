@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,8 +112,9 @@ func (r *releaseFilter) text(methods []string) string {
 	return text
 }
 
-// warnOfDeploys warns if the release ran before the archive's start, or still runs.
-func (r *releaseFilter) warnOfDeploys(ctx context.Context, env *cli.Env, nodes *nodeapi.Client, earliest time.Time) {
+// checkDeploys warns if the release ran before the archive's start, or still runs, and checks its builds.
+func (s *turnSelection) checkDeploys(ctx context.Context, nodes *nodeapi.Client, earliest time.Time) error {
+	r, env := &s.byRelease, s.env
 	view, _ := nodeapi.Get[apitypes.ReleasesView](ctx, nodes, apitypes.ReleasesPath) // the repair does not need it
 	for _, release := range view.Releases {
 		if release.Name != r.name {
@@ -126,7 +128,40 @@ func (r *releaseFilter) warnOfDeploys(ctx context.Context, env *cli.Env, nodes *
 			fmt.Fprintf(env.Err, "warning: release %s still runs on %s; its later turns need another repair\n",
 				r.name, strings.Join(release.Nodes, ", "))
 		}
+		if err := s.checkBuilds(release.Builds); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// checkBuilds refuses a name that stands for several executables in the period. The log can't tell their turns apart.
+func (s *turnSelection) checkBuilds(periods []apitypes.BuildPeriod) error {
+	checksums := map[string]bool{}
+	var lines []string
+	for _, p := range periods {
+		endedBefore := !p.Ended.IsZero() && !p.Ended.After(s.since.Time)
+		startedAfter := !s.until.Time.IsZero() && !p.Started.Before(s.until.Time)
+		if endedBefore || startedAfter {
+			continue
+		}
+		checksums[p.Checksum] = true
+		since, until := p.Started, "now"
+		if since.Before(s.since.Time) {
+			since = s.since.Time
+		}
+		if !p.Ended.IsZero() {
+			until = cli.ExactTime(p.Ended)
+		}
+		name := term.Printable(cmp.Or(p.Checksum, "unknown"))
+		lines = append(lines, fmt.Sprintf("  build %s: --since %s --until %s\n", name, cli.ExactTime(since), until))
+	}
+	if len(checksums) < 2 || s.byRelease.ifDifferent || s.approximate {
+		return nil
+	}
+	return exit.Errorf(exit.Check, "%d different builds ran as release %s, so nothing was changed\n%s"+
+		"  choose a period with only the bad one, or use --if-different; --approximate selects all builds in the period",
+		len(checksums), s.byRelease.name, strings.Join(lines, ""))
 }
 
 // marker returns pointintime.Config.Mark for one replay.

@@ -49,6 +49,7 @@ func (s *turnSelection) addFlags(c *cobra.Command) {
 	f.StringVar(&s.repair, "repair", "", "undo the repair with this `ID` instead")
 	f.StringVar(&s.from, "from", "", "the `location` of the archive; default: that of the backup schedule")
 	s.byRelease.addFlags(c)
+	f.Lookup("approximate").Usage += ", or a release with several builds"
 	cli.DisableVariables(f, "method", "since", "until", "repair", "from")
 	c.MarkFlagsMutuallyExclusive("repair", "method")
 	c.MarkFlagsMutuallyExclusive("repair", "since")
@@ -191,8 +192,10 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 	}
 	defer archive.Close()
 	if s.byRelease.name != "" {
-		s.byRelease.warnOfDeploys(ctx, s.env, nodes, archive.Earliest())
 		s.since.Time = cmp.Or(s.since.Time, archive.Earliest())
+		if err := s.checkDeploys(ctx, nodes, archive.Earliest()); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.checkCovered(archive, now); err != nil {
 		return nil, err
