@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -41,7 +40,7 @@ func (b *Behavior) defineRelationMethods() {
 	defineOwn(b, protocol.WatchEndedMethod, func(t *turn, r *messages.Relation) { t.removeFromSender(watched, r) })
 	defineOwn(b, protocol.FailingMethod, (*turn).takeVerdict)
 	defineOwn(b, protocol.ProbeMethod, (*turn).answerProbe)
-	defineOwn(b, protocol.ReconcileMethod, func(t *turn, _ *emptypb.Empty) { t.reconcile() })
+	defineOwn(b, protocol.ReconcileMethod, func(t *turn, _ *messages.Relation) { t.reconcile() })
 	defineOwn(b, protocol.RewatchMethod, (*turn).confirmWatcher)
 	defineOwn(b, protocol.ProbeWatchMethod, (*turn).answerWatchProbe)
 	defineOwn(b, protocol.DroppedMethod, (*turn).dropSend)
@@ -101,7 +100,8 @@ func (t *turn) acceptSend(req proto.Message) bool {
 }
 
 // dropSend ends a send whose relation has ended; see library.CurrentCommand. That function can't see an undecided transaction.
-func (t *turn) dropSend(*emptypb.Empty) {
+// The request's type has only numbers, so any user's message decodes as it.
+func (t *turn) dropSend(*messages.RelationCounts) {
 	h := protocol.ParseTopicHeader(t.correlation)
 	if t.from.Kind == protocol.TopicKind && t.subscriptionOf(&h) != nil {
 		t.refuse(&Error{Code: CodeOverloaded, RetryAfter: 50 * time.Millisecond, Message: "the subscription has just begun; retry"})

@@ -54,6 +54,9 @@ func TestCircle(t *testing.T) {
 	if len(probes) > 0 && probes[committed.ProbeAsked]+probes[committed.ProbeMessage] == 0 {
 		t.Error("no answer and no message was checked")
 	}
+	if probes["a backup was restored"] > 0 && probes[reconcilePoint] == 0 {
+		t.Error("no actor restated its relations after a restore")
+	}
 }
 
 // runBesideMarket runs the seeds of a stage whose behaviors with adds, and whose clients start starts. It returns their probes.
@@ -85,6 +88,7 @@ func runBesideMarket(
 				t.Errorf("after the restore: %s", r)
 			}
 			probes["a backup was restored"]++
+			probes[reconcilePoint] += r.Points[reconcilePoint]
 		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(probes)) {
