@@ -29,7 +29,7 @@ func retryOpen[T any](fs *retryingFS, open func() (T, error)) (T, error) {
 		return opened, err
 	}
 	if fs.warnings.Allow(struct{}{}) {
-		fs.failure.log.Warn("the store waits for a file descriptor", "error", err, "fix", nextDescriptors)
+		fs.failure.log.Warn("the store waits for a file descriptor", "error", err.Error(), "fix", nextDescriptors)
 	}
 	pause := time.NewTicker(machine.DescriptorPause)
 	defer pause.Stop()
