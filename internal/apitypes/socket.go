@@ -17,6 +17,7 @@ const (
 	SocketJoin      = "join"
 	SocketBroadcast = "broadcast"
 	SocketCancel    = "cancel"
+	SocketParts     = "parts"
 )
 
 // The types of a node's other messages.
@@ -70,6 +71,7 @@ type SocketMessage struct {
 	Node            string `json:"node,omitempty"`
 	HeartbeatMillis int64  `json:"heartbeat_ms,omitempty"`
 	BytesMax        int    `json:"bytes_max,omitempty"`
+	Parts           bool   `json:"parts,omitempty"`
 
 	Send   []string `json:"send,omitempty"`
 	Listen []string `json:"listen,omitempty"`

@@ -165,6 +165,8 @@ func (r *reader) control(header ws.Header, body io.Reader) error {
 	case header.OpCode == ws.OpClose:
 		sk.close(causeOfClose(payload), nil)
 		return errClosed
+	case header.OpCode == ws.OpPong && sk.out.progress.advance(payload):
+		sk.out.extendDeadline()
 	case !sk.waste.Allow():
 		return errFlood
 	case header.OpCode == ws.OpPing:

@@ -118,8 +118,10 @@ func (sk *socket) handle(in *apitypes.SocketRequest) *httpio.Problem {
 		return sk.subscribe(in, sk.openMembership)
 	case apitypes.SocketCancel:
 		return sk.cancel(in.ID)
+	case apitypes.SocketParts:
+		return sk.out.useParts()
 	}
-	return httpio.Invalid("there is no message of the type %.40q; use call, live, events, join, broadcast or cancel", in.Type)
+	return httpio.Invalid("there is no message of the type %.40q; use call, live, events, join, broadcast, cancel or parts", in.Type)
 }
 
 // refuse answers a message that had no effect.

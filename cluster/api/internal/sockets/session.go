@@ -68,7 +68,7 @@ func (sk *socket) hello(in *apitypes.SocketRequest) error {
 	}
 	sk.out.send(0, &apitypes.SocketMessage{
 		Type: apitypes.SocketHello, Client: sk.client, Caller: identity.Name, Node: sk.cfg.Names.Self(),
-		HeartbeatMillis: sk.cfg.Limits.Heartbeat.Milliseconds(), BytesMax: sk.cfg.Limits.MessageBytes,
+		HeartbeatMillis: sk.cfg.Limits.Heartbeat.Milliseconds(), BytesMax: sk.cfg.Limits.MessageBytes, Parts: true,
 	})
 	sk.setIdentity(identity)
 	sk.follow(credentials)

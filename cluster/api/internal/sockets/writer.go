@@ -29,8 +29,6 @@ const (
 	unreadMax  = 2 << 20
 	// queuedBytes is what a message takes in a queue, besides its text.
 	queuedBytes = 64
-	// pieceBytes is the part of a large message that a client must accept within the time limits.
-	pieceBytes = 32 << 10
 	// sendBufferBytes limits what the kernel buffers. Its default would keep minutes of old broadcasts for a slow listener.
 	sendBufferBytes = 128 << 10
 )
@@ -62,7 +60,10 @@ func (o outgoing) bytes() int { return len(o.text) + queuedBytes }
 type writer struct {
 	socket *socket
 	// inWrite is set during a write to the connection.
-	inWrite atomic.Bool
+	inWrite  atomic.Bool
+	progress progress
+	// sendsParts is set if the client has asked for parts instead of fragments.
+	sendsParts atomic.Bool
 
 	mu    sync.Mutex
 	tasks []func()
@@ -214,24 +215,27 @@ func (w *writer) Write(p []byte) (int, error) {
 	sk := w.socket
 	w.inWrite.Store(true)
 	defer w.inWrite.Store(false)
-	for rest := p; len(rest) > 0 && !w.ended; {
-		if w.response != nil {
-			w.response.Progress()
-		}
-		sk.conn.SetWriteDeadline(time.Now().Add(sk.cfg.Limits.WriteTimeout))
-		n, err := sk.conn.Write(rest[:min(len(rest), pieceBytes)])
-		rest = rest[n:]
-		w.ended = err != nil
-		switch {
-		case errors.Is(err, os.ErrDeadlineExceeded):
-			sk.close(byUnread, nil)
-		case err != nil: // the reader may yet find the frame with which the client has closed the socket
-			sk.conn.SetReadDeadline(time.Now().Add(closeTimeout))
-		case len(p)-len(rest) > 2*sendBufferBytes:
-			sk.silentBeats.Store(0) // pings wait behind a large message
-		}
+	if w.ended {
+		return len(p), nil
+	}
+	if w.response != nil {
+		w.response.Progress()
+	}
+	w.extendDeadline()
+	_, err := sk.conn.Write(p)
+	w.ended = err != nil
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		sk.close(byUnread, nil)
+	case err != nil: // the reader may yet find the frame with which the client has closed the socket
+		sk.conn.SetReadDeadline(time.Now().Add(closeTimeout))
 	}
 	return len(p), nil
+}
+
+// extendDeadline also applies to a write in progress. Any goroutine may call it.
+func (w *writer) extendDeadline() {
+	w.socket.conn.SetWriteDeadline(time.Now().Add(w.socket.cfg.Limits.WriteTimeout))
 }
 
 // countUnread counts a result among the node's unread responses, until end is called.
@@ -248,8 +252,15 @@ func (w *writer) countUnread(bytes int) (end func()) {
 	}
 }
 
-func (w *writer) begin(op ws.OpCode, length int) {
-	_ = ws.WriteHeaderBuffer(w.buffer, ws.Header{Fin: true, OpCode: op, Length: int64(length)}, w.header[:]) // Write handles errors
+func (w *writer) beginData(op ws.OpCode, length int, last bool) {
+	if ping := w.progress.pingBefore(length); ping != nil {
+		w.control(ws.OpPing, ping)
+	}
+	w.begin(op, length, last)
+}
+
+func (w *writer) begin(op ws.OpCode, length int, last bool) {
+	_ = ws.WriteHeaderBuffer(w.buffer, ws.Header{Fin: last, OpCode: op, Length: int64(length)}, w.header[:]) // Write handles errors
 }
 
 // message writes a JSON object that is made of some parts, and adds the ID unless it is 0.
@@ -262,7 +273,11 @@ func (w *writer) message(id uint64, first []byte, more ...[]byte) {
 	for _, part := range more {
 		length += len(part)
 	}
-	w.begin(ws.OpText, length)
+	if length > pieceBytes {
+		w.inPieces(append([][]byte{prefix, first[1:]}, more...))
+		return
+	}
+	w.beginData(ws.OpText, length, true)
 	w.put(prefix)
 	w.put(first[1:])
 	for _, part := range more {
@@ -275,7 +290,7 @@ func (w *writer) put(p []byte) {
 }
 
 func (w *writer) control(op ws.OpCode, payload []byte) {
-	w.begin(op, len(payload))
+	w.begin(op, len(payload), true)
 	w.put(payload)
 }
 
