@@ -34,6 +34,7 @@ import (
 // each node.
 type Client struct {
 	opts options
+	user ticketUser
 	// intercepted makes calls through the interceptors; nil if there are none.
 	intercepted Invoker
 	// epoch is the zero of the client's clock.

@@ -39,7 +39,7 @@ func WithToken(token string) Option {
 }
 
 // WithCurrentToken is WithToken for tokens that expire: it calls current for each new
-// connection, from several goroutines.
+// connection, from several goroutines. The tokens of an end user must all name that user; the client refuses a ticket of another.
 func WithCurrentToken(current func() (string, error)) Option {
 	return func(o *options) { o.token = current }
 }

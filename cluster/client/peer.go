@@ -268,6 +268,9 @@ func (p *peer) token(conn net.Conn) (string, error) {
 	case strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }):
 		return "", errors.New("the client's token has invalid characters")
 	}
+	if err := p.client.user.admit(token); err != nil {
+		return "", err
+	}
 	if _, encrypted := conn.(*tls.Conn); encrypted || token == "" {
 		return token, nil
 	}

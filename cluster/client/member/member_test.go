@@ -93,6 +93,26 @@ func TestMemberResumesAfterSilenceButNeverRejoins(t *testing.T) {
 	}
 }
 
+func TestJoinOutlastsBackoffButNotFailure(t *testing.T) {
+	var attempts atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, _, _, err := ws.UpgradeHTTP(r, w)
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		p := &peer{Conn: conn}
+		p.hello = p.receive()
+		p.join = p.receive()
+		p.send(`{"id":1,"type":"end","error":{"code":"failed","retry_after_ms":%d}}`, 2-attempts.Add(1))
+	}))
+	defer server.Close()
+	_, err := member.Join(t.Context(), member.Config{Nodes: []string{server.URL}}, Acquire, "report", nil)
+	if actors.CodeOf(err) != actors.CodeFailed || attempts.Load() != 2 {
+		t.Errorf("got %v after %d attempts", err, attempts.Load())
+	}
+}
+
 func TestLeaveOutlastsItsSocket(t *testing.T) {
 	m, peers := joinFake(t, member.Config{})
 	left := make(chan error, 1)

@@ -61,18 +61,23 @@ func (m *Membership) isFinal(err error) bool {
 	case actors.CodeForbidden:
 		return true
 	case actors.CodeRejected, actors.CodeInvalid, actors.CodeNotFound, actors.CodeFailed:
-		return m.ID() == "" // a member outlasts a node with a broken or older release
+		return m.ID() == "" && retryAfter(err) == 0 // a member outlasts a node with a broken or older release
 	default:
 		return errors.Is(err, ErrLeft) || errors.Is(err, ErrNotMember)
 	}
 }
 
+// retryAfter returns the pause that a refusal asks for, as that of an actor that backs off does.
+func retryAfter(err error) time.Duration {
+	if refusal, ok := errors.AsType[*actors.Error](err); ok {
+		return refusal.RetryAfter
+	}
+	return 0
+}
+
 func pauseAfter(err error, rounds int) time.Duration {
 	pause := rand.N(backoff.Delay(pauseFirst, pauseMax, rounds))
-	if refusal, ok := errors.AsType[*actors.Error](err); ok {
-		pause += refusal.RetryAfter
-	}
-	return min(pause, pauseMax)
+	return min(pause+retryAfter(err), pauseMax)
 }
 
 // attach joins or resumes at one node, and returns when that socket has ended.
