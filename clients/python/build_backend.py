@@ -38,7 +38,7 @@ def build_editable(wheel_directory: str, config_settings: object = None, metadat
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
-    files = {**_read(*_PACKAGE, "pyproject.toml", "build_backend.py"), "PKG-INFO": _METADATA}
+    files = {**_read(*_PACKAGE, "pyproject.toml", "build_backend.py", "LICENSE"), "PKG-INFO": _METADATA}
     path = Path(sdist_directory, f"{_NAME}.tar.gz")
     with tarfile.open(path, "w:gz") as archive:
         for name, content in files.items():
@@ -55,7 +55,7 @@ def _read(*patterns: str) -> dict[str, bytes]:
 
 def _write_wheel(directory: str, files: dict[str, bytes]) -> str:
     info = f"{_NAME}.dist-info"
-    files = {**files, f"{info}/METADATA": _METADATA, f"{info}/WHEEL": _WHEEL}
+    files = {**files, f"{info}/METADATA": _METADATA, f"{info}/WHEEL": _WHEEL, f"{info}/LICENSE": (_ROOT / "LICENSE").read_bytes()}
     path = Path(directory, f"{_NAME}-py3-none-any.whl")
     record = f"{info}/RECORD,,\n"
     with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:

@@ -186,6 +186,29 @@ class PresenceTest(unittest.TestCase):
             self.assertTrue(proxy.renewed.wait(TIMEOUT))
         self.expect_log("+ann -ann:CLOSED ")
 
+    def test_a_join_outlasts_a_backoff(self) -> None:
+        proxy = self.proxy(0)
+        refusal = b'{"id":1,"type":"end","error":{"code":"failed","message":"backing off","retry_after_ms":1}}'
+        frames = [bytes([0x81, len(refusal)]) + refusal]
+        proxy.edit = lambda data: frames.pop() if frames and b'"joined"' in data else data
+        with self.client_at(proxy.url).join(ROOM, self.key):
+            self.assertEqual(frames, [])
+
+    def test_a_command_is_repeated_only_as_the_same_user(self) -> None:
+        self.enterContext(mock.patch("ringmaster_client._credentials._lifetime", return_value=0))
+
+        def say_as_ann_then(user: str) -> None:
+            proxy = self.proxy(0)
+            errors = [b"HTTP/1.1 502 Bad Gateway\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"]
+            proxy.edit = lambda data: errors.pop() if errors else data
+            client = self.client_at(proxy.url, token=lambda: control("/room-ticket/" + ("ann/3600" if errors else f"{user}/3700")))
+            client.call(api.room.say, self.key, api.Leaf())
+
+        say_as_ann_then("ann")
+        with self.assertRaises(RingmasterError) as caught:
+            say_as_ann_then("bob")
+        self.assertEqual((caught.exception.code, caught.exception.outcome), ("canceled", "unknown"))
+
     def test_a_forked_process_leaves_the_membership_alone(self) -> None:
         def in_child() -> None:
             self.assertFalse(member.connected)

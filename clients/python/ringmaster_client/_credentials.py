@@ -9,6 +9,7 @@ import re
 import threading
 import time
 from collections.abc import Callable
+from typing import Any
 
 from ._error import AttemptFailed
 from ._process import PerProcess
@@ -55,6 +56,29 @@ class Credentials:
                 self._text = None
 
 
+class Owner:
+    """Keeps all attempts of a request with one user. Each user has separate idempotency keys, so a command would run again."""
+
+    def __init__(self) -> None:
+        # Whether an attempt of a command may have run.
+        self.in_doubt = False
+        self._used: str | None = None
+
+    def admit(self, token: str) -> None:
+        """Notes the token of an attempt, or raises why the request must end."""
+        if not self._allows(token):
+            raise AttemptFailed({"code": "canceled", "message": "the client's token no longer names the same user"})
+        self._used = token
+
+    def _allows(self, token: str) -> bool:
+        if self._used is None or self._used == token:
+            return True
+        if subject := _subject(self._used):
+            return subject == _subject(token)
+        # The successor of a token without a subject usually belongs to the same user, but nothing proves that.
+        return not self.in_doubt
+
+
 def _checked(token: str) -> str:
     token = token.strip().lstrip("\ufeff")
     if not re.fullmatch("[!-~]*", token):
@@ -62,10 +86,23 @@ def _checked(token: str) -> str:
     return token
 
 
+def _claims(token: str) -> dict[str, Any]:
+    """Returns the claims of a JWT. Other tokens have none."""
+    try:
+        return dict(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "==")))
+    except (LookupError, TypeError, ValueError):
+        return {}
+
+
+def _subject(token: str) -> tuple[object, object] | None:
+    claims = _claims(token)
+    return (claims.get("iss"), claims["sub"]) if claims.get("sub") else None
+
+
 def _lifetime(token: str) -> float:
     """Returns the lifetime of a JWT. The expiry itself would need a correct clock on this machine."""
     try:
-        claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+        claims = _claims(token)
         return float(claims["exp"] - claims["iat"])
     except (LookupError, TypeError, ValueError):
         return math.inf  # other tokens are renewed when a node refuses them

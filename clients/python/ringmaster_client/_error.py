@@ -21,7 +21,7 @@ class Rejection(NamedTuple):
 class RingmasterError(Exception):
     """A call, list, run or live query has failed.
 
-    code is a node's code, such as "rejected" or "forbidden", or "unreachable", "no_token", "bad_response" or "timeout".
+    code is a node's code, such as "rejected" or "forbidden", or "unreachable", "no_token", "bad_response", "canceled" or "timeout".
     outcome says what has become of the call, over all its attempts:
 
     - "rejected": The behavior rejected it, and changed nothing. See rejection.

@@ -110,6 +110,8 @@ class Keeper:
         if failure.problem["code"] == "unauthenticated":
             self._transport.credentials.discard(self._token)
         delay = self._retries.delay_after(failure, node)
+        if failure.problem["code"] == "failed" and failure.problem.get("retry_after_ms"):
+            delay = failure.problem["retry_after_ms"] / 1000  # the actor backs off, after the panics of any request
         if delay == math.inf:
             raise RingmasterError(failure.problem) from None
         self._leaving.wait(min(delay, random.uniform(_PAUSE_MAX / 2, _PAUSE_MAX)))

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ._convert import load, resembles
-from ._credentials import Credentials
+from ._credentials import Credentials, Owner
 from ._error import AttemptFailed, RingmasterError, validating
 from ._process import PerProcess
 
@@ -28,6 +28,8 @@ from ._process import PerProcess
 _TIMEOUT_MAX = 30 * 60.0
 # The time that a node gets for a first attempt, and what the network may add to it.
 _FIRST_PATIENCE, _NETWORK_MARGIN = 5.0, 2.0
+# Buffers hide the progress of an upload. So that gets a second for this many bytes, up to a node's limit of 20 s in all.
+_UPLOAD_RATE, _UPLOAD_MARGIN_MAX = 16_000, 13.0
 # A retry with less time would only turn a known outcome into an unknown one.
 _ATTEMPT_MIN = 0.25
 # Nodes close a connection that is idle for two minutes.
@@ -213,24 +215,26 @@ class Transport:
         headers = {"Idempotency-Key": idempotency_key} if idempotency_key else {}
         if max_lag:
             headers["Read"] = f"stale; max-lag={math.ceil(max_lag * 1000)}ms"
-        retries, patience, in_doubt = Retries(self), _FIRST_PATIENCE, False
+        retries, patience, owner = Retries(self), _FIRST_PATIENCE, Owner()
         while True:
             node, began = self.node, time.monotonic()
             try:
-                return self._attempt(node, path, body, headers, patience, countdown, reply)
+                return self._attempt(node, path, body, headers, patience, countdown, reply, owner)
             except AttemptFailed as failure:
-                in_doubt = in_doubt or (failure.in_doubt and idempotency_key is not None)
+                owner.in_doubt = owner.in_doubt or (failure.in_doubt and idempotency_key is not None)
                 delay = retries.delay_after(failure, node)
                 if delay + _ATTEMPT_MIN > countdown.left():
-                    raise RingmasterError(failure.problem, idempotency_key, in_doubt) from failure.__cause__
+                    raise RingmasterError(failure.problem, idempotency_key, owner.in_doubt) from failure.__cause__
             patience = max(patience, 2 * (time.monotonic() - began))  # the handler may be slow
             time.sleep(delay)
 
     def _attempt(
         self, node: Node, path: str, body: bytes | None, headers: dict[str, str], patience: float, countdown: Countdown, reply: Any,
+        owner: Owner,
     ) -> Any:
         headers = {**headers, "Request-Timeout": f"{math.ceil(1000 * min(patience, 0.9 * countdown.left()))}ms"}
-        exchange = self.open(node, path, body, headers, patience + _NETWORK_MARGIN, countdown)
+        margin = _NETWORK_MARGIN + min(len(body or b"") / _UPLOAD_RATE, _UPLOAD_MARGIN_MAX)
+        exchange = self.open(node, path, body, headers, patience + margin, countdown, owner)
         text = node.read(exchange)
         with contextlib.suppress(ValueError):
             value = load(text)
@@ -240,9 +244,12 @@ class Transport:
 
     def open(
         self, node: Node, path: str, body: bytes | None, headers: dict[str, str], timeout: float, countdown: Countdown,
+        owner: Owner | None = None,
     ) -> Exchange:
         """Sends one request, and returns a successful response."""
         token = self.credentials.get()
+        if owner:
+            owner.admit(token)
         if token:
             headers = {**headers, "Authorization": "Bearer " + token}
         if body is not None:
