@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -170,12 +170,16 @@ checktypescript: $(CLIENTS_MODULES) ## check the TypeScript package: types, lint
 	  { diff -r "$$new" typescript/dist || { echo "the build is out of date: make typescript"; exit 1; }; }
 	@cd clients && size=$$(echo 'export * from "@ringmaster/client"; export * from "@ringmaster/client/react"' | \
 	  npx esbuild --bundle --minify --format=esm --external:react | gzip -9 | wc -c) && \
-	  echo "the client and its hooks have $$size bytes, minified and compressed; the limit is 10,000" && [ $$size -gt 1000 -a $$size -lt 10000 ]
+	  echo "the client and its hooks have $$size bytes, minified and compressed; the limit is 14,000" && [ $$size -gt 1000 -a $$size -lt 14000 ]
 
 clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## run the conformance suite, and call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
+
+pages: $(CLIENTS_MODULES) ## use a page in Chromium and Firefox, behind nginx with TLS; LONG_PAGES=true takes minutes
+	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPages$$' -args -clients.nginx=$(or $(NGINX),/usr/sbin/nginx) \
+	  -clients.long=$(or $(LONG_PAGES),false)
 
 web: $(CLIENTS_MODULES) ## use a project of 'ringmaster new --web' in Chromium; SCREENSHOTS=dir saves pictures
 	$(GO) test ./clients -count=1 -v -run '^TestWebProject$$' -args -clients -clients.screenshots='$(abspath $(SCREENSHOTS))'

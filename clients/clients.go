@@ -7,7 +7,7 @@ import (
 	"io/fs"
 )
 
-//go:embed typescript/package.json typescript/dist
+//go:embed typescript/LICENSE typescript/package.json typescript/dist
 var files embed.FS
 
 // TypeScript returns the files of the npm package. A browser can import dist/index.js as a module.

@@ -24,7 +24,7 @@ import (
 
 var (
 	enabled  = flag.Bool("clients", false, "run the tests that need Node.js, Python and Chromium")
-	commands = flag.Int("clients.commands", 10_000, "the commands that each package sends under kills, a multiple of 100, and at least 200")
+	commands = flag.Int("clients.commands", 10_000, "the commands that each package sends under kills, a multiple of 100, and at least 300")
 	// Distributions install packages for their own Python, which may not be the first in PATH.
 	python = cmp.Or(os.Getenv("PYTHON"), "/usr/bin/python3")
 )
@@ -53,6 +53,8 @@ func TestPackages(t *testing.T) {
 	}
 	s := newStage(t)
 	s.install(t, ".")
+	s.expectLicense(t, "node_modules/@ringmaster/client/LICENSE")
+	s.expectLicense(t, "ringmaster_client-*.dist-info/LICENSE")
 	s.writeTypes(t)
 	t.Run("types", func(t *testing.T) {
 		s.run(t, tool(t, "tsc"))
@@ -92,8 +94,8 @@ func (s *stage) testWorkers(t *testing.T) {
 }
 
 func newStage(t *testing.T) *stage {
-	if *commands < 200 || *commands%100 != 0 {
-		t.Fatalf("-clients.commands is %d, but must be a multiple of 100, and at least 200 to leave room for three kills", *commands)
+	if *commands < 300 || *commands%100 != 0 {
+		t.Fatalf("-clients.commands is %d, but must be a multiple of 100, and at least 300 to leave room for three kills", *commands)
 	}
 	s := &stage{dir: t.TempDir()}
 	rules := fmt.Sprintf("revision: 1\ntokens:\n  - {name: admin, hash: %q, ticket_key: %q, role: admin}\n",
@@ -167,6 +169,18 @@ func (s *stage) install(t *testing.T, source string) {
 	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(source, "python"))
 	s.run(t, python, "-m", "pip", "--quiet", "install", "--no-index", "--find-links", "wheels", "--target", ".",
 		"--root-user-action", "ignore", "ringmaster-client")
+}
+
+func (s *stage) expectLicense(t *testing.T, pattern string) {
+	want, err := os.ReadFile("../LICENSE")
+	check(t, err)
+	paths, _ := filepath.Glob(filepath.Join(s.dir, pattern))
+	if len(paths) != 1 {
+		t.Fatalf("%s is missing", pattern)
+	}
+	if got, _ := os.ReadFile(paths[0]); string(got) != string(want) {
+		t.Errorf("%s differs from the project's license", pattern)
+	}
 }
 
 func (s *stage) command(ctx context.Context, program string, args ...string) *exec.Cmd {

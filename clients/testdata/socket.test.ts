@@ -277,3 +277,156 @@ test("a flood of broadcasts keeps the newest, and a join waits for the last depa
   const types = sent.all.map(({ type }) => type).filter((type) => type !== "broadcast");
   assert.deepEqual(types, ["hello", "join", "cancel", "call", "join"]);
 });
+
+const jwt = (sub: string, exp = 3600) => `.${btoa(JSON.stringify({ sub, iat: 0, exp }))}.`;
+
+test("broadcasts of different names keep their order, and none starves", async (t) => {
+  const { client, sent, next } = await scripted(t);
+  const presence = client.actor("room", "a").presence();
+  const states = join(t, presence);
+  (await next("join")).answer("joined");
+  await states.next(isConnected);
+  let now = performance.now();
+  const clock = t.mock.method(performance, "now", () => now);
+  for (let n = 1; n <= 1000; n += 2) {
+    now++;
+    presence.broadcast("Cursor", { text: `${n}` });
+    presence.broadcast("Notice", `${n + 1}`);
+  }
+  clock.mock.restore();
+  await sent.next(({ data }) => data === "1000");
+  const numbers = sent.all.filter(({ name }) => name).map(({ data }) => Number(Object(data).text ?? data));
+  assert.deepEqual(
+    numbers,
+    [...numbers].sort((a, b) => a - b),
+  );
+  assert.equal(new Set(numbers.filter((n) => n > 500 && n < 900).map((n) => n % 2)).size, 2);
+});
+
+test("a command is not repeated as another user", async (t) => {
+  for (const tokens of [[jwt("ann"), jwt("bob")], ["ann's token", "bob's token"].map(btoa)]) {
+    const { client, next } = await scripted(t, { token: () => tokens.shift() ?? "" });
+    join(t, client.actor("room", "a").presence());
+    await next("join");
+    const call = client.actor("room", "a").call("Say");
+    (await next("call")).answer("close", { ...problem("unauthenticated"), id: undefined });
+    await assert.rejects(call, { code: "canceled", outcome: "unknown" });
+  }
+});
+
+test("a call that waits for a token ends with its user's session", async () => {
+  let issue = (_: string) => {};
+  const slow = new Promise<string>((resolve) => {
+    issue = resolve;
+  });
+  const client = connect(api, { nodes, timeout, WebSocket, token: () => slow });
+  const call = client.actor("counter", "ts-signed-out").call("Add", { delta: 1 });
+  await new Promise(setImmediate);
+  client.setToken(TOKEN);
+  issue(jwt("ann"));
+  await assert.rejects(call, { code: "canceled", outcome: "not_run" });
+  assert.deepEqual(await client.actor("counter", "ts-signed-out").call("Get"), { value: 0n });
+});
+
+test("a query loses its data with its user or its permission", async (t) => {
+  const ticket = (path: string) => async () => (await fetch(`${CONTROL}/${path}/3600`)).text();
+  for (const socketClass of [WebSocket, false] as const) {
+    const client = connect(api, { nodes, timeout, WebSocket: socketClass });
+    const states = follow(t, client.actor("counter", "dan/1").query("Get"));
+    for (const token of [ticket("ticket/eve"), ticket("room-ticket/dan"), undefined, () => Promise.reject(new Error("down"))]) {
+      client.setToken(ticket("ticket/dan"));
+      assert.deepEqual((await states.next(isConnected)).data, { value: 0n });
+      client.setToken(token);
+      assert.equal((await states.next(hasError)).data, undefined);
+    }
+  }
+});
+
+test("a join right after a change of user is the new user's", async (t) => {
+  const { client, next } = await scripted(t, { token: jwt("ann") });
+  join(t, client.actor("room", "a").presence());
+  const closed = once((await next("join")).socket, "close");
+  client.setToken(async () => jwt("bob"));
+  join(t, client.actor("room", "b").presence());
+  const joins = [await next("join"), await next("join")];
+  assert.equal((await closed)[0], 1000);
+  assert.deepEqual(
+    joins.map(({ key, socket }) => [key, socket.readyState]),
+    [
+      ["a", WebSocket.OPEN],
+      ["b", WebSocket.OPEN],
+    ],
+  );
+});
+
+test("a call waits for the position of new events, or they have a gap", async (t) => {
+  const { client, next } = await scripted(t);
+  const room = client.actor("room", "a");
+  for (const isLate of [false, true]) {
+    const told = new Recorder<string>();
+    t.after(room.events(["state.Leaf"]).subscribe(() => told.add("event"), { onGap: () => told.add("gap") }));
+    const events = await next("events");
+    const reply = room.call("Log");
+    if (!isLate) events.answer("position", { position: "p" });
+    (await next("call")).answer("result", { reply: "" });
+    await reply;
+    events.answer("event", { position: "q", name: "state.Leaf", data: {} });
+    assert.equal(await told.next(), isLate ? "gap" : "event");
+  }
+});
+
+test("a join outlasts a backoff, and a forbidden one is repeated with the next ticket", async (t) => {
+  let lifetime = 3600;
+  const { client, next } = await scripted(t, { token: () => jwt("ann", lifetime++) });
+  const states = join(t, client.actor("room", "a").presence());
+  (await next("join")).answer("end", { error: { code: "failed", message: "backing off", retry_after_ms: 1 } });
+  const second = await next("join");
+  second.answer("end", problem("forbidden"));
+  assert.equal((await states.next(hasError)).error?.code, "forbidden");
+  const later = Date.now() + 3_000_000;
+  t.mock.method(Date, "now", () => later);
+  second.answer("heartbeat");
+  (await next("join")).answer("joined");
+  assert.equal((await states.next(isConnected)).error, undefined);
+});
+
+test("the actor gets a changed request, whatever has become of the old one", async (t) => {
+  const { client, next } = await scripted(t);
+  const room = client.actor("room", "a");
+  let states = join(t, room.presence({ text: "rejected" }));
+  const change = (text: string) => {
+    states.leave();
+    states = join(t, room.presence({ text }));
+  };
+  const expectJoin = async (text: string) => {
+    const message = await next("join");
+    assert.deepEqual(message.request, { text });
+    return message;
+  };
+  const rejected = await expectJoin("rejected");
+  change("under way");
+  rejected.answer("end", problem("rejected"));
+  const underWay = await expectJoin("under way");
+  change("accepted");
+  underWay.answer("joined");
+  (await next("cancel")).answer("end");
+  (await expectJoin("accepted")).answer("joined");
+  await states.next(isConnected);
+
+  change("last");
+  (await next("cancel")).socket.terminate();
+  const resumed = await next("join");
+  assert(resumed.resume, "a join would only move the old membership");
+  resumed.answer("joined");
+  (await next("cancel")).answer("end");
+  await expectJoin("last");
+});
+
+test("calls use HTTP while a result is overdue", async (t) => {
+  const { client, next } = await scripted(t);
+  join(t, client.actor("room", "a").presence());
+  await next("join");
+  const echo = client.actor("echo", "ts-overdue");
+  await assert.rejects(echo.call("Get", {}, { timeout: 200 }));
+  assert.equal(await echo.call("Set", 7), 7n);
+});

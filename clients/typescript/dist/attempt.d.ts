@@ -14,5 +14,7 @@ export declare function sleep(milliseconds: number, signal?: AbortSignal): Promi
 /** Pages without HTTPS lack crypto.randomUUID. */
 export declare function randomKey(): string;
 export declare function parse<T>(text: string): T | undefined;
+/** Yields the text of a body, and calls `alive` before it waits for each chunk. */
+export declare function chunks(body: ReadableStream<Uint8Array>, alive: () => void): AsyncGenerator<string>;
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export declare function unreachable(node: string, thrown: unknown): Failure;

@@ -43,6 +43,18 @@ export function parse(text) {
         return undefined;
     }
 }
+/** Yields the text of a body, and calls `alive` before it waits for each chunk. */
+export async function* chunks(body, alive) {
+    const reader = body.getReader();
+    const decoder = new TextDecoder();
+    for (;;) {
+        alive();
+        const { done, value } = await reader.read();
+        if (done)
+            return;
+        yield decoder.decode(value, { stream: true });
+    }
+}
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export function unreachable(node, thrown) {
     const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";

@@ -10,7 +10,27 @@ export class Client {
     #session;
     constructor(api, options) {
         const transport = new Transport(options);
-        this.#session = { api, transport, live: new LiveQueries(transport), memberships: new Memberships(transport.socket) };
+        const live = new LiveQueries(transport);
+        const memberships = new Memberships(transport.socket, transport.token);
+        this.#session = { api, transport, live, memberships };
+        transport.token.onUserChange = () => {
+            transport.socket.signOut();
+            live.reset();
+            for (const membership of memberships.byActor.values())
+                membership.reset();
+        };
+    }
+    /**
+     * Replaces the option `token`, and applies it at once. `undefined` signs out. If the user changes, the previous one leaves all
+     * actors, live queries lose their data, and unfinished calls are not repeated. Subscriptions continue as the new user.
+     */
+    setToken(token) {
+        const { transport, live, memberships } = this.#session;
+        transport.token.set(token);
+        transport.socket.renew();
+        live.restartStreams();
+        for (const membership of memberships.byActor.values())
+            membership.retryIfForbidden();
     }
     /** Returns an actor. Every key exists, with an empty state. */
     actor(kind, key) {

@@ -28,7 +28,16 @@ export class Entry {
         this.#update({ data, error: error && new RingmasterError(error), connected: true, node });
     }
     disconnect(shown) {
-        this.#update({ data: this.state.data, error: shown ? new RingmasterError(shown) : this.state.error, connected: false });
+        const isDenied = shown?.code === "forbidden" || shown?.code === "unauthenticated";
+        if (isDenied)
+            this.#digest = "";
+        const data = isDenied ? undefined : this.state.data;
+        this.#update({ data, error: shown ? new RingmasterError(shown) : this.state.error, connected: false });
+    }
+    reset() {
+        this.#digest = "";
+        this.failures = 0;
+        this.#update(connecting);
     }
     #update(state) {
         const old = this.state;

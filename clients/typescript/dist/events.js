@@ -1,5 +1,6 @@
 import { decode } from "./convert.js";
 import { RingmasterError } from "./error.js";
+import { Start } from "./starts.js";
 /** Some public events of one actor. Creating this description sends nothing. */
 export class Events {
     session;
@@ -17,9 +18,20 @@ export class Events {
         this.#from = from;
     }
     /** Calls a listener once with each event, in order and through failovers, until the returned function is called. */
-    subscribe(listener, { onGap, onError = console.error } = {}) {
-        const { socket } = this.session.transport;
-        let from = this.#from;
+    subscribe(listener, options) {
+        return this.resume({}, listener, options);
+    }
+    /** @internal Subscribes after the position of a cursor, and moves that with each delivery. */
+    resume(cursor, listener, { onGap, onError = console.error } = {}) {
+        const { socket, starts, nodes } = this.session.transport;
+        let from = cursor.position ?? (this.#from || "now");
+        const start = new Start();
+        if (from === "now")
+            starts.add(start);
+        const endStart = () => {
+            starts.delete(start);
+            start.release();
+        };
         let failures = 0;
         let reported = "";
         let stopped = false;
@@ -28,34 +40,47 @@ export class Events {
             if (problem.code !== reported)
                 notify(() => onError(new RingmasterError(problem)));
             reported = problem.code;
+            start.release();
         };
         const subscription = {
             request: () => `"type":"events",${this.id},"from":${JSON.stringify(from)}`,
-            lost: (problem, failures) => socket.isLasting(failures) && report(problem),
+            lost: (problem, failures) => {
+                if (failures >= nodes.length)
+                    start.release();
+                if (socket.isLasting(failures))
+                    report(problem);
+            },
             receive: ({ type, error, name, data, time, position, gap }) => {
                 if (type === "end" && error) {
                     const isFinal = !socket.retry(subscription, error, ++failures);
-                    if (isFinal)
+                    if (isFinal) {
+                        endStart();
                         void socket.remove(subscription);
+                    }
                     if (isFinal || socket.isLasting(failures))
                         report(error);
                 }
                 if (!position)
                     return;
+                const isLate = from === "now" && (start.overtaken || reported);
+                endStart();
                 from = position;
                 failures = 0;
                 reported = "";
-                if (gap && onGap)
+                if ((gap || isLate) && onGap)
                     notify(onGap);
-                if (type !== "event")
-                    return;
-                const event = { type: name, data: decode(this.session.api, this.#types?.[name]?.[0], data), time, position };
-                notify(() => listener(event));
+                notify(() => {
+                    cursor.position = position;
+                    if (type !== "event")
+                        return;
+                    listener({ type: name, data: decode(this.session.api, this.#types?.[name]?.[0], data), time, position });
+                });
             },
         };
         socket.add(subscription);
         return () => {
             stopped = true;
+            endStart();
             void socket.remove(subscription);
         };
     }

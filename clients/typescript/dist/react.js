@@ -31,11 +31,14 @@ export function useBroadcast(presence, name, listener) {
 /** Calls a listener with each event while the component is mounted. Only another actor or other types restart the subscription. */
 export function useEvents(events, listener, options) {
     const newest = useNewest({ ...options, listener });
+    // <Activity> ends the effects of a hidden component, but keeps its state. The next effect continues at this cursor.
+    // biome-ignore lint/correctness/useExhaustiveDependencies: other events need another cursor
+    const cursor = useMemo(() => ({}), [events?.session, events?.id]);
     // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
-    useEffect(() => events?.subscribe((event) => newest.current.listener(event), {
+    useEffect(() => events?.resume(cursor, (event) => newest.current.listener(event), {
         onGap: () => newest.current.onGap?.(),
         onError: (error) => (newest.current.onError ?? console.error)(error),
-    }), [events?.session, events?.id]);
+    }), [cursor]);
 }
 /** Gives a subscription the value of the newest render. */
 function useNewest(value) {

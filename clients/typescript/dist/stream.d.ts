@@ -8,4 +8,5 @@ export declare class Stream {
     constructor(transport: Transport);
     add(entry: Entry): void;
     remove(entry: Entry): void;
+    restart(): void;
 }

@@ -5,11 +5,28 @@ const renewalTimeout = 5000;
 export class Token {
     /** When the next request renews the token. */
     renewAt = Number.POSITIVE_INFINITY;
+    /** Counts the calls of `set`. */
+    generation = 0;
+    /** The newest token of the current source, even if a node has refused it. */
+    newest;
+    /** Runs before any request gets the token of another user. */
+    onUserChange = () => { };
     #source;
     #text;
+    /** The newest token of any source. */
+    #last;
     #renewal;
     constructor(source) {
+        this.set(source);
+    }
+    /** Replaces the source, and forgets its token. */
+    set(source) {
+        this.generation++;
         this.#source = source;
+        this.#text = this.#renewal = this.newest = undefined;
+        this.renewAt = Number.POSITIVE_INFINITY;
+        if (typeof source !== "function")
+            this.#accept(source?.trim?.() ?? "");
     }
     /** Returns the token, or "" if there is none. Concurrent requests share one renewal. */
     async get() {
@@ -22,10 +39,9 @@ export class Token {
         }
         if (this.#text !== undefined && Date.now() < this.renewAt)
             return this.#text;
-        this.#renewal ??= this.#renew(source).finally(() => {
-            this.#renewal = undefined;
-        });
-        return this.#renewal;
+        this.#renewal ??= this.#renew(source);
+        await this.#renewal;
+        return this.#text ?? this.get(); // `set` may have replaced the source
     }
     /** Whether a refused token can be replaced. */
     get renews() {
@@ -33,48 +49,84 @@ export class Token {
     }
     /** Reports whether `get` would return an earlier result again. */
     isCurrent(text) {
-        return !this.renews || (text === this.#text && Date.now() < this.renewAt);
+        return text === this.#text && Date.now() < this.renewAt;
     }
     /** Forgets a token that a node has refused. */
     discard(text) {
-        if (text === this.#text)
+        if (this.renews && text === this.#text)
             this.#text = undefined;
     }
     async #renew(source) {
-        const limit = new AbortController();
-        let timer;
-        const timeout = new Promise((_, reject) => {
-            timer = setTimeout(() => reject(new Error("timed out")), renewalTimeout);
-        });
-        try {
-            const text = (await Promise.race([source(limit.signal), timeout])).trim();
-            // An error page is no token, and no header could carry it.
-            if (!/^[!-~]*$/.test(text))
-                throw new Error("its result is not a token");
-            this.#text = text;
-            this.renewAt = Date.now() + lifetimeOf(text) * 0.8;
+        const { generation } = this;
+        const result = await fetchToken(source).catch((thrown) => new Error(`the function for the token failed: ${textOf(thrown)}`));
+        if (generation !== this.generation)
+            return;
+        this.#renewal = undefined;
+        if (typeof result === "string") {
+            this.renewAt = Date.now() + lifetimeOf(result) * 0.8;
+            this.#accept(result);
         }
-        catch (thrown) {
-            if (this.#text === undefined)
-                throw new Error(`the function for the token failed: ${textOf(thrown)}`);
+        else if (this.#text !== undefined) {
             this.renewAt = Date.now() + renewalTimeout;
         }
-        finally {
-            clearTimeout(timer);
-            limit.abort();
+        else {
+            if (this.newest === undefined && this.#last)
+                this.#compare(""); // the user of a replaced source must not stay
+            throw result;
         }
-        return this.#text;
     }
+    #accept(text) {
+        this.#text = text;
+        this.#compare(text);
+        this.newest = text;
+    }
+    #compare(text) {
+        const last = this.#last ?? text;
+        this.#last = text;
+        // One source may rotate tokens that name no user.
+        const isRotation = this.newest && text && !subjectOf(last) && !subjectOf(text);
+        if (userOf(last) !== userOf(text) && !isRotation)
+            this.onUserChange();
+    }
+}
+async function fetchToken(source) {
+    const limit = new AbortController();
+    let timer;
+    const timeout = new Promise((_, reject) => {
+        timer = setTimeout(() => reject(new Error("timed out")), renewalTimeout);
+    });
+    try {
+        const text = (await Promise.race([source(limit.signal), timeout])).trim();
+        // An error page is no token, and no header could carry it.
+        if (!/^[!-~]*$/.test(text))
+            throw new Error("its result is not a token");
+        return text;
+    }
+    finally {
+        clearTimeout(timer);
+        limit.abort();
+    }
+}
+/** Returns the claims of a JWT. Other tokens have none. */
+function claimsOf(token) {
+    try {
+        return JSON.parse(atob((token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/"))) ?? {};
+    }
+    catch {
+        return {};
+    }
+}
+/** Returns the issuer and the subject of a JWT. */
+export function subjectOf(token) {
+    const { iss, sub } = claimsOf(token);
+    return sub && JSON.stringify([iss, sub]);
+}
+/** Returns equal texts for tokens that are known to belong to one user. */
+export function userOf(token) {
+    return subjectOf(token) || token;
 }
 /** Returns the lifetime of a JWT in milliseconds. The expiry itself would need a correct clock on this device. */
 function lifetimeOf(token) {
-    try {
-        const { iat, exp } = JSON.parse(atob((token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")));
-        if (exp > iat)
-            return (exp - iat) * 1000;
-    }
-    catch {
-        // Other tokens are renewed when a node refuses them.
-    }
-    return Number.POSITIVE_INFINITY;
+    const { iat = Number.NaN, exp = Number.NaN } = claimsOf(token);
+    return exp > iat ? (exp - iat) * 1000 : Number.POSITIVE_INFINITY; // other tokens are renewed when a node refuses them
 }

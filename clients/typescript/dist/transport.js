@@ -1,12 +1,17 @@
-import { backoff, Failure, parse, sendsOnce, sleep, unreachable } from "./attempt.js";
+import { backoff, chunks, Failure, parse, sendsOnce, sleep, unreachable } from "./attempt.js";
 import { isTemporary, RingmasterError, textOf } from "./error.js";
+import { Owner } from "./owner.js";
 import { Socket } from "./socket.js";
+import { awaitStarts } from "./starts.js";
 import { Token } from "./token.js";
 /** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
 const timeoutMax = 30 * 60_000;
 /** The time that a node gets for a first attempt, and what the network may add to it. */
 const firstPatience = 5000;
 const networkMargin = 2000;
+/** A page can't see the progress of an upload. So that gets a millisecond for every few bytes, up to a node's limit of 20 s in all. */
+const uploadRate = 16;
+const uploadMarginMax = 13_000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
 /** After these refusals, a node still tells the outcome. */
@@ -16,6 +21,8 @@ export class Transport {
     nodes;
     token;
     socket;
+    /** The subscriptions to events that have no position yet. */
+    starts = new Set();
     /** The node in use. */
     node;
     #timeout;
@@ -49,12 +56,17 @@ export class Transport {
         let problem = { code: "unavailable", message: "the timeout ended before the first attempt" };
         let inDoubt = false;
         let patience = firstPatience;
+        const owner = new Owner(this.token);
+        if (this.starts.size)
+            await awaitStarts(this.starts, left() / 2, signal);
         for (let failures = 0, refusals = 0; left() > 0 && !signal?.aborted;) {
             const [node, began] = [this.node, Date.now()];
-            const result = await this.#attempt(node, path, request, patience, left);
+            const result = await this.#attempt(node, path, request, owner, patience, left);
             if (!(result instanceof Failure))
                 return result;
             problem = result.problem;
+            if (idempotencyKey)
+                owner.failed(result);
             inDoubt ||= result.inDoubt && idempotencyKey !== undefined;
             // During a rolling upgrade, only some nodes may accept a new token.
             const renews = problem.code === "unauthenticated" && this.token.renews && refusals++ < this.nodes.length;
@@ -71,12 +83,12 @@ export class Transport {
             problem = { code: "canceled", message: textOf(signal.reason) };
         if (inDoubt && !sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
             const question = { body: "", idempotencyKey, signal };
-            const outcome = await this.#attempt(this.node, outcomePath, question, firstPatience, left);
+            const outcome = await this.#attempt(this.node, outcomePath, question, owner, firstPatience, left);
             inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
         }
         throw new RingmasterError(problem, idempotencyKey, inDoubt);
     }
-    async #attempt(node, path, request, patience, left) {
+    async #attempt(node, path, request, owner, patience, left) {
         const { body, idempotencyKey, maxLag, signal, target } = request;
         const timeout = Math.ceil(Math.min(patience, left() * 0.9));
         const headers = { "Request-Timeout": `${timeout}ms` };
@@ -86,21 +98,28 @@ export class Transport {
             headers.Read = `stale; max-lag=${Math.ceil(maxLag)}ms`;
         const attempt = new AbortController();
         const abort = () => attempt.abort(new Error("timed out"));
-        const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
+        let timer;
+        // An attempt continues while its reply arrives.
+        const alive = (extra = 0) => {
+            clearTimeout(timer);
+            timer = setTimeout(abort, Math.min(patience + networkMargin + extra, left()));
+        };
+        alive(Math.min(Math.floor((body?.length ?? 0) / uploadRate), uploadMarginMax));
         signal?.addEventListener("abort", abort);
         try {
             if (target) {
                 // A header loses the spaces at the end of a key, and all attempts need the same one.
                 const call = { ...target, idempotency_key: idempotencyKey?.trim(), timeout_ms: timeout, max_lag_ms: maxLag && Math.ceil(maxLag) };
-                const result = await this.socket.call(node, `${JSON.stringify(call).slice(1, -1)},"request":${body}`, attempt.signal);
+                const fields = `${JSON.stringify(call).slice(1, -1)},"request":${body}`;
+                const result = await this.socket.call(node, fields, owner, attempt.signal, alive);
                 if (result)
                     return result instanceof Failure ? result : result.reply;
             }
             // The device may sleep while it waits for a token.
-            const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
+            const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0, owner);
             if (response instanceof Failure)
                 return response;
-            const json = parse(await response.text());
+            const json = parse(await read(response, alive));
             return json === undefined || (target && !this.#isReply(node, response)) ? badResponse(node, response) : json;
         }
         catch (thrown) {
@@ -119,7 +138,7 @@ export class Transport {
         return true;
     }
     /** Sends one request, and returns a successful response. It throws if the connection fails. */
-    async open(node, path, body, headers, signal, inTime = () => true) {
+    async open(node, path, body, headers, signal, inTime = () => true, owner) {
         let token;
         try {
             token = await this.token.get();
@@ -129,6 +148,9 @@ export class Transport {
         catch (thrown) {
             return new Failure({ code: "no_token", message: textOf(thrown) });
         }
+        const refusal = owner?.admit(token);
+        if (refusal)
+            return refusal;
         if (token)
             headers.Authorization = `Bearer ${token}`;
         if (body !== undefined)
@@ -148,6 +170,16 @@ export class Transport {
             this.token.discard(token);
         return new Failure(problem, mayBeCopy || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
     }
+}
+/** Returns the text of a response, and reports the progress of one that may be large. */
+async function read(response, alive) {
+    const isSmall = Number(response.headers.get("Content-Length") ?? Number.NaN) < 4096;
+    if (isSmall || !response.body?.getReader)
+        return response.text();
+    let text = "";
+    for await (const chunk of chunks(response.body, alive))
+        text += chunk;
+    return text;
 }
 /** Returns the time that is left. Only the wall clock counts a device's sleep, and only the other never jumps back. */
 function countdown(timeout) {

@@ -1,8 +1,6 @@
 import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
 import { decode, encode } from "./convert.js";
-import { textOf } from "./error.js";
-/** A program that both imports and requires the package has each class twice, so instanceof would miss some errors. */
-const permanent = Symbol.for("ringmaster.PermanentError");
+import { share, textOf } from "./error.js";
 /** Ends a task without further attempts. With a code, it is a rejection. */
 export class PermanentError extends Error {
     name = "PermanentError";
@@ -10,9 +8,9 @@ export class PermanentError extends Error {
     constructor(message, code = "") {
         super(message);
         this.code = String(code ?? "");
-        Object.defineProperty(this, permanent, { value: true });
     }
 }
+share(PermanentError, "PermanentError");
 /** A recorded request is useless after this many seconds. */
 const tolerance = 5 * 60;
 const bodyBytesMax = 64 << 20;
@@ -248,7 +246,7 @@ function describe(thrown) {
     if (name === "RingmasterError" && rejection && code === "rejected")
         return { ...rejection, permanent: true };
     const message = textOf(thrown).slice(0, messageLengthMax);
-    if (permanent in Object(thrown))
+    if (thrown instanceof PermanentError)
         return { message, code: String(code ?? ""), permanent: true };
     return { message };
 }

@@ -49,6 +49,18 @@ export function parse<T>(text: string): T | undefined {
   }
 }
 
+/** Yields the text of a body, and calls `alive` before it waits for each chunk. */
+export async function* chunks(body: ReadableStream<Uint8Array>, alive: () => void): AsyncGenerator<string> {
+  const reader = body.getReader();
+  const decoder = new TextDecoder();
+  for (;;) {
+    alive();
+    const { done, value } = await reader.read();
+    if (done) return;
+    yield decoder.decode(value, { stream: true });
+  }
+}
+
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export function unreachable(node: string, thrown: unknown): Failure {
   const unsent = sendsOnce && (thrown as { cause?: { code?: string } } | undefined)?.cause?.code === "ECONNREFUSED";

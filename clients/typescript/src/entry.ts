@@ -3,7 +3,7 @@ import { notify } from "./listeners.js";
 
 /** What is known about a live query. Each change creates a new object. */
 export interface LiveState<T> {
-  /** The newest reply. It stays while the query reconnects, and is cleared by a rejection. */
+  /** The newest reply. It stays while the query reconnects, and is cleared by a rejection, a loss of access or a change of user. */
   readonly data?: T | undefined;
   /** A rejection, or why the query keeps failing. The client retries in any case, and clears it with the next reply. */
   readonly error?: RingmasterError | undefined;
@@ -50,7 +50,16 @@ export class Entry {
   }
 
   disconnect(shown?: Problem): void {
-    this.#update({ data: this.state.data, error: shown ? new RingmasterError(shown) : this.state.error, connected: false });
+    const isDenied = shown?.code === "forbidden" || shown?.code === "unauthenticated";
+    if (isDenied) this.#digest = "";
+    const data = isDenied ? undefined : this.state.data;
+    this.#update({ data, error: shown ? new RingmasterError(shown) : this.state.error, connected: false });
+  }
+
+  reset(): void {
+    this.#digest = "";
+    this.failures = 0;
+    this.#update(connecting);
   }
 
   #update(state: LiveState<unknown>): void {

@@ -2,6 +2,7 @@ import type { Session } from "./actor.js";
 import { decode } from "./convert.js";
 import { type Problem, RingmasterError } from "./error.js";
 import type { Subscription } from "./socket.js";
+import { Start } from "./starts.js";
 import type { Methods, Part } from "./types.js";
 
 /** A public event of one of some types. Its `position` can be the `from` of a later subscription. */
@@ -11,7 +12,7 @@ export type PublicEvent<Kind, Type = keyof Part<Kind, "events">> = Type extends 
 
 /** What a subscriber learns besides events. */
 export interface EventOptions {
-  /** Events are missing, say because the actor no longer has them. Later ones follow. */
+  /** Events may be missing, say because the actor no longer has them. Later ones follow. */
   onGap?: (() => void) | undefined;
   /** Gets a refusal, which ends the subscription, or a lasting outage, which does not. The default is `console.error`. */
   onError?: ((error: RingmasterError) => void) | undefined;
@@ -35,9 +36,24 @@ export class Events<Event> {
   }
 
   /** Calls a listener once with each event, in order and through failovers, until the returned function is called. */
-  subscribe(listener: (event: Event) => void, { onGap, onError = console.error }: EventOptions = {}): () => void {
-    const { socket } = this.session.transport;
-    let from = this.#from;
+  subscribe(listener: (event: Event) => void, options?: EventOptions): () => void {
+    return this.resume({}, listener, options);
+  }
+
+  /** @internal Subscribes after the position of a cursor, and moves that with each delivery. */
+  resume(
+    cursor: { position?: string },
+    listener: (event: Event) => void,
+    { onGap, onError = console.error }: EventOptions = {},
+  ): () => void {
+    const { socket, starts, nodes } = this.session.transport;
+    let from = cursor.position ?? (this.#from || "now");
+    const start = new Start();
+    if (from === "now") starts.add(start);
+    const endStart = () => {
+      starts.delete(start);
+      start.release();
+    };
     let failures = 0;
     let reported = "";
     let stopped = false;
@@ -45,29 +61,41 @@ export class Events<Event> {
     const report = (problem: Problem) => {
       if (problem.code !== reported) notify(() => onError(new RingmasterError(problem)));
       reported = problem.code;
+      start.release();
     };
     const subscription: Subscription = {
       request: () => `"type":"events",${this.id},"from":${JSON.stringify(from)}`,
-      lost: (problem, failures) => socket.isLasting(failures) && report(problem),
+      lost: (problem, failures) => {
+        if (failures >= nodes.length) start.release();
+        if (socket.isLasting(failures)) report(problem);
+      },
       receive: ({ type, error, name, data, time, position, gap }) => {
         if (type === "end" && error) {
           const isFinal = !socket.retry(subscription, error, ++failures);
-          if (isFinal) void socket.remove(subscription);
+          if (isFinal) {
+            endStart();
+            void socket.remove(subscription);
+          }
           if (isFinal || socket.isLasting(failures)) report(error);
         }
         if (!position) return;
+        const isLate = from === "now" && (start.overtaken || reported);
+        endStart();
         from = position;
         failures = 0;
         reported = "";
-        if (gap && onGap) notify(onGap);
-        if (type !== "event") return;
-        const event = { type: name, data: decode(this.session.api, this.#types?.[name]?.[0], data), time, position };
-        notify(() => listener(event as Event));
+        if ((gap || isLate) && onGap) notify(onGap);
+        notify(() => {
+          cursor.position = position;
+          if (type !== "event") return;
+          listener({ type: name, data: decode(this.session.api, this.#types?.[name]?.[0], data), time, position } as Event);
+        });
       },
     };
     socket.add(subscription);
     return () => {
       stopped = true;
+      endStart();
       void socket.remove(subscription);
     };
   }

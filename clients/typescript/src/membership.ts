@@ -2,6 +2,7 @@ import type { Timer } from "./attempt.js";
 import { type Problem, RingmasterError } from "./error.js";
 import { notify } from "./listeners.js";
 import { type Message, type Socket, type Subscription, tooLarge } from "./socket.js";
+import type { Token } from "./token.js";
 
 /** What is known about a membership. Each change creates a new object. */
 export interface PresenceState {
@@ -32,7 +33,10 @@ export class Memberships {
   #nextAt = -burstTime;
   #timer: Timer;
 
-  constructor(readonly socket: Socket) {}
+  constructor(
+    readonly socket: Socket,
+    readonly token: Token,
+  ) {}
 
   of(actor: string): Membership {
     const membership = this.byActor.get(actor) ?? new Membership(this, actor);
@@ -42,6 +46,7 @@ export class Memberships {
 
   /** Sends a broadcast once the rate allows it, unless a newer one with the same key replaces it. */
   pace(key: string, send: () => void): void {
+    this.#waiting.delete(key); // the newer one must not overtake those of other keys
     this.#waiting.set(key, send);
     this.#flush();
   }
@@ -49,8 +54,10 @@ export class Memberships {
   #flush(): void {
     const now = performance.now();
     clearTimeout(this.#timer);
+    // Waiting broadcasts leave together, on credit. One by one, a key that keeps moving to the end would starve.
+    const limit = this.#nextAt > now ? now : now + burstTime;
     for (const [key, send] of this.#waiting) {
-      if (this.#nextAt > now) {
+      if (this.#nextAt > limit) {
         this.#timer = setTimeout(() => this.#flush(), broadcastInterval);
         return;
       }
@@ -66,9 +73,11 @@ class Membership {
   state = absent;
   readonly #all: Memberships;
   readonly #actor: string;
-  readonly #holders = new Set<(state: PresenceState) => void>();
+  /** Each has the request of its join. The newest is last. */
+  readonly #holders = new Map<(state: PresenceState) => void, string>();
   readonly #listeners = new Set<(message: Message) => void>();
-  #request = "";
+  /** The request with which the client may be a member. The actor sees no other one until the client has left. */
+  #sent: string | undefined;
   #subscription: Subscription | undefined;
   #leaving = false;
 
@@ -79,15 +88,30 @@ class Membership {
 
   join(request: string, holder: (state: PresenceState) => void): () => void {
     // One more holder must not bring a dismissed member back.
-    const isNew = !this.#holders.size || request !== this.#request;
-    this.#request = request;
-    if (isNew && !this.#subscription) this.#enter();
+    const isNew = request !== this.#newest();
+    if (isNew && !this.#subscription && this.state !== absent) this.#update(absent);
+    this.#holders.set(holder, request);
     if (this.state !== absent) notify(this.#holders, this.state, [holder]);
-    return this.#keep(this.#holders, holder);
+    if (isNew && !this.#subscription) this.#enter();
+    else if (isNew && !this.#leaving && this.#subscription?.needsToken) this.#all.socket.add(this.#subscription);
+    return this.#remover(this.#holders, holder);
   }
 
   listen(listener: (message: Message) => void): () => void {
-    return this.#keep(this.#listeners, listener);
+    this.#listeners.add(listener);
+    return this.#remover(this.#listeners, listener);
+  }
+
+  /** Starts again for another user. The previous user's connection has ended. */
+  reset(): void {
+    this.#sent = undefined;
+    if (this.#leaving) return;
+    this.#stop();
+    if (this.#holders.size) this.#enter();
+  }
+
+  retryIfForbidden(): void {
+    if (this.#holders.size && !this.#subscription && this.state.error?.code === "forbidden") this.#enter();
   }
 
   broadcast(name: string, data: string): void {
@@ -98,46 +122,70 @@ class Membership {
     });
   }
 
-  #keep<T>(set: Set<T>, member: T): () => void {
-    set.add(member);
+  #newest(): string | undefined {
+    return [...this.#holders.values()].pop();
+  }
+
+  /** Reports whether the client may be a member with a request that no holder has. */
+  #isOutdated(): boolean {
+    return this.#sent !== undefined && ![...this.#holders.values()].includes(this.#sent);
+  }
+
+  #remover<T>(from: { delete(member: T): boolean }, member: T): () => void {
     return () => {
       // React unsubscribes and subscribes again at once.
-      if (set.delete(member)) setTimeout(() => this.#release());
+      if (from.delete(member)) setTimeout(() => this.#release());
     };
   }
 
-  async #release(): Promise<void> {
-    if (this.#holders.size || this.#leaving) return;
-    this.state = absent;
+  #release(): void {
+    if (!this.#holders.size || (this.state.connected && this.#isOutdated())) void this.#leave();
+  }
+
+  /** Leaves the actor, and joins it again if there are holders by then. */
+  async #leave(): Promise<void> {
+    if (this.#leaving) return;
+    if (this.state !== absent) this.#update(absent);
     if (this.#subscription) {
       this.#leaving = true;
-      await this.#all.socket.remove(this.#subscription);
+      if (await this.#all.socket.remove(this.#subscription)) this.#sent = undefined;
       this.#subscription = undefined;
       this.#leaving = false;
     }
+    const isNeeded = this.#listeners.size || this.#sent !== undefined;
     if (this.#holders.size) this.#enter();
-    else if (!this.#listeners.size && this.#all.byActor.get(this.#actor) === this) this.#all.byActor.delete(this.#actor);
+    else if (!isNeeded && this.#all.byActor.get(this.#actor) === this) this.#all.byActor.delete(this.#actor);
+  }
+
+  #stop(): void {
+    if (this.#subscription) void this.#all.socket.remove(this.#subscription);
+    this.#subscription = undefined;
   }
 
   #enter(): void {
-    const { socket } = this.#all;
+    const { socket, token } = this.#all;
     let resumes = false;
     let failures = 0;
     const end = (problem: Problem) => {
-      if (problem.code === "not_member" && resumes && !this.state.connected) {
-        resumes = false; // the grace period is over
-        socket.add(subscription);
-      } else if (socket.retry(subscription, problem, ++failures)) {
-        subscription.lost(problem, failures);
-      } else {
-        void socket.remove(subscription);
-        this.#subscription = undefined;
-        this.#update({ ...absent, error: new RingmasterError(problem) });
+      if (socket.retry(subscription, problem, ++failures)) return subscription.lost(problem, failures);
+      const isForbidden = problem.code === "forbidden";
+      const hasTimedOut = problem.code === "not_member" && resumes && !this.state.connected;
+      const hasNewerRequest = !resumes && this.#sent !== this.#newest();
+      // A node that forbids a resumption leaves the membership as it is.
+      if (!isForbidden || !resumes) this.#sent = undefined;
+      if (this.#holders.size && (hasTimedOut || hasNewerRequest)) {
+        resumes = false;
+        return socket.add(subscription);
       }
+      // The socket repeats a forbidden request with the next token.
+      if (!isForbidden || !token.renews) this.#stop();
+      this.#update({ ...absent, error: new RingmasterError(problem) });
     };
     const subscription: Subscription = {
       request: () => {
-        const how = resumes ? '"resume":true' : `"request":${this.#request}`;
+        this.#sent ??= this.#newest();
+        resumes ||= !this.#holders.size || this.#isOutdated(); // only to leave
+        const how = resumes ? '"resume":true' : `"request":${this.#sent}`;
         return `"type":"join",${this.#actor},${how},"attempt":${++this.#all.attempts}`;
       },
       lost: (problem, failures) => {
@@ -152,7 +200,8 @@ class Membership {
         if (type !== "joined") return;
         resumes = true;
         failures = 0;
-        this.#update({ connected: true, id: socket.hello?.client, send, listen });
+        if (this.#holders.size && this.#isOutdated()) void this.#leave();
+        else this.#update({ connected: true, id: socket.hello?.client, send, listen });
       },
     };
     this.#subscription = subscription;

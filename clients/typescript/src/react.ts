@@ -48,14 +48,17 @@ export function useBroadcast<Kind, Name extends keyof Broadcasts<Kind> & string>
 /** Calls a listener with each event while the component is mounted. Only another actor or other types restart the subscription. */
 export function useEvents<Event>(events: Events<Event> | null | undefined, listener: (event: Event) => void, options?: EventOptions): void {
   const newest = useNewest({ ...options, listener });
+  // <Activity> ends the effects of a hidden component, but keeps its state. The next effect continues at this cursor.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: other events need another cursor
+  const cursor = useMemo(() => ({}), [events?.session, events?.id]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: equal descriptions are different objects
   useEffect(
     () =>
-      events?.subscribe((event) => newest.current.listener(event), {
+      events?.resume(cursor, (event) => newest.current.listener(event), {
         onGap: () => newest.current.onGap?.(),
         onError: (error) => (newest.current.onError ?? console.error)(error),
       }),
-    [events?.session, events?.id],
+    [cursor],
   );
 }
 

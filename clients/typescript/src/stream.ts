@@ -1,7 +1,8 @@
 // Without a socket, live queries share one stream, POST /v1/live, because a browser opens only six HTTP/1.1
 // connections to a node. A stream has a fixed set of queries. When the set changes, a new stream replaces it.
 
-import { backoff, Failure, sleep, unreachable } from "./attempt.js";
+import { backoff, chunks, Failure, sleep, unreachable } from "./attempt.js";
+import { whenCached } from "./browser.js";
 import type { Entry, Value } from "./entry.js";
 import { isTemporary, type Problem } from "./error.js";
 import { badResponse, type Transport } from "./transport.js";
@@ -39,6 +40,10 @@ export class Stream {
     else this.#end.abort();
   }
 
+  restart(): void {
+    this.#end.abort();
+  }
+
   #restartIn(delay: number): void {
     this.#restartAt = Math.min(this.#restartAt, performance.now() + delay);
     this.#schedule();
@@ -63,8 +68,15 @@ export class Stream {
       const entries = [...this.entries.values()];
       this.#end = new AbortController();
       this.#restartAt = Number.POSITIVE_INFINITY;
+      let hidden: Promise<unknown> | undefined;
+      whenCached(this.#end.signal, (shown) => {
+        hidden = shown;
+        this.restart();
+        for (const entry of this.entries.values()) entry.disconnect();
+      });
       const failure = await this.#connect(node, entries);
       this.#keepFor(Number.POSITIVE_INFINITY);
+      if (hidden) await hidden;
       if (!failure) continue;
       this.transport.leave(node, failure.problem);
       for (const entry of entries) this.#fail(entry, failure.problem, true);
@@ -98,6 +110,7 @@ export class Stream {
       let open = entries.length;
       let isProblem = false;
       for await (const line of lines(response.body, () => expectWithin(silenceTimeout))) {
+        if (end.signal.aborted && !silent) return undefined; // a listener may have signed out
         isProblem ||= line === "event: problem";
         if (!line.startsWith("data: ")) continue;
         const event = JSON.parse(line.slice("data: ".length));
@@ -146,13 +159,9 @@ export class Stream {
 
 /** Yields the lines of a body, and calls `alive` before it waits for each chunk. */
 async function* lines(body: ReadableStream<Uint8Array>, alive: () => void): AsyncGenerator<string> {
-  const reader = body.getReader();
-  const decoder = new TextDecoder();
-  for (let rest = ""; ; ) {
-    alive();
-    const { done, value } = await reader.read();
-    if (done) return;
-    const parts = decoder.decode(value, { stream: true }).split("\n");
+  let rest = "";
+  for await (const chunk of chunks(body, alive)) {
+    const parts = chunk.split("\n");
     parts[0] = rest + parts[0];
     rest = parts.pop() as string;
     yield* parts;

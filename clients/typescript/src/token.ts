@@ -1,7 +1,8 @@
 import { textOf } from "./error.js";
 
 /** A token or a ticket, or a function that gets a new one. */
-export type TokenSource = string | ((signal: AbortSignal) => string | Promise<string>);
+export type TokenSource = string | TokenFunction;
+type TokenFunction = (signal: AbortSignal) => string | Promise<string>;
 
 /** How long a renewal may take, in milliseconds. After a failed one, the old token stays in use as long. */
 const renewalTimeout = 5000;
@@ -10,12 +11,29 @@ const renewalTimeout = 5000;
 export class Token {
   /** When the next request renews the token. */
   renewAt = Number.POSITIVE_INFINITY;
-  readonly #source: TokenSource | undefined;
+  /** Counts the calls of `set`. */
+  generation = 0;
+  /** The newest token of the current source, even if a node has refused it. */
+  newest: string | undefined;
+  /** Runs before any request gets the token of another user. */
+  onUserChange = (): void => {};
+  #source: TokenSource | undefined;
   #text: string | undefined;
-  #renewal: Promise<string> | undefined;
+  /** The newest token of any source. */
+  #last: string | undefined;
+  #renewal: Promise<void> | undefined;
 
   constructor(source: TokenSource | undefined) {
+    this.set(source);
+  }
+
+  /** Replaces the source, and forgets its token. */
+  set(source: TokenSource | undefined): void {
+    this.generation++;
     this.#source = source;
+    this.#text = this.#renewal = this.newest = undefined;
+    this.renewAt = Number.POSITIVE_INFINITY;
+    if (typeof source !== "function") this.#accept(source?.trim?.() ?? "");
   }
 
   /** Returns the token, or "" if there is none. Concurrent requests share one renewal. */
@@ -27,10 +45,9 @@ export class Token {
       return text;
     }
     if (this.#text !== undefined && Date.now() < this.renewAt) return this.#text;
-    this.#renewal ??= this.#renew(source).finally(() => {
-      this.#renewal = undefined;
-    });
-    return this.#renewal;
+    this.#renewal ??= this.#renew(source);
+    await this.#renewal;
+    return this.#text ?? this.get(); // `set` may have replaced the source
   }
 
   /** Whether a refused token can be replaced. */
@@ -40,44 +57,84 @@ export class Token {
 
   /** Reports whether `get` would return an earlier result again. */
   isCurrent(text: string | undefined): boolean {
-    return !this.renews || (text === this.#text && Date.now() < this.renewAt);
+    return text === this.#text && Date.now() < this.renewAt;
   }
 
   /** Forgets a token that a node has refused. */
   discard(text: string | undefined): void {
-    if (text === this.#text) this.#text = undefined;
+    if (this.renews && text === this.#text) this.#text = undefined;
   }
 
-  async #renew(source: Exclude<TokenSource, string>): Promise<string> {
-    const limit = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const timeout = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error("timed out")), renewalTimeout);
-    });
-    try {
-      const text = (await Promise.race([source(limit.signal), timeout])).trim();
-      // An error page is no token, and no header could carry it.
-      if (!/^[!-~]*$/.test(text)) throw new Error("its result is not a token");
-      this.#text = text;
-      this.renewAt = Date.now() + lifetimeOf(text) * 0.8;
-    } catch (thrown) {
-      if (this.#text === undefined) throw new Error(`the function for the token failed: ${textOf(thrown)}`);
+  async #renew(source: TokenFunction): Promise<void> {
+    const { generation } = this;
+    const result = await fetchToken(source).catch((thrown) => new Error(`the function for the token failed: ${textOf(thrown)}`));
+    if (generation !== this.generation) return;
+    this.#renewal = undefined;
+    if (typeof result === "string") {
+      this.renewAt = Date.now() + lifetimeOf(result) * 0.8;
+      this.#accept(result);
+    } else if (this.#text !== undefined) {
       this.renewAt = Date.now() + renewalTimeout;
-    } finally {
-      clearTimeout(timer);
-      limit.abort();
+    } else {
+      if (this.newest === undefined && this.#last) this.#compare(""); // the user of a replaced source must not stay
+      throw result;
     }
-    return this.#text;
   }
+
+  #accept(text: string): void {
+    this.#text = text;
+    this.#compare(text);
+    this.newest = text;
+  }
+
+  #compare(text: string): void {
+    const last = this.#last ?? text;
+    this.#last = text;
+    // One source may rotate tokens that name no user.
+    const isRotation = this.newest && text && !subjectOf(last) && !subjectOf(text);
+    if (userOf(last) !== userOf(text) && !isRotation) this.onUserChange();
+  }
+}
+
+async function fetchToken(source: TokenFunction): Promise<string> {
+  const limit = new AbortController();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error("timed out")), renewalTimeout);
+  });
+  try {
+    const text = (await Promise.race([source(limit.signal), timeout])).trim();
+    // An error page is no token, and no header could carry it.
+    if (!/^[!-~]*$/.test(text)) throw new Error("its result is not a token");
+    return text;
+  } finally {
+    clearTimeout(timer);
+    limit.abort();
+  }
+}
+
+/** Returns the claims of a JWT. Other tokens have none. */
+function claimsOf(token: string): { iss?: string; sub?: string; iat?: number; exp?: number } {
+  try {
+    return JSON.parse(atob((token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/"))) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+/** Returns the issuer and the subject of a JWT. */
+export function subjectOf(token: string): string | undefined {
+  const { iss, sub } = claimsOf(token);
+  return sub && JSON.stringify([iss, sub]);
+}
+
+/** Returns equal texts for tokens that are known to belong to one user. */
+export function userOf(token: string): string {
+  return subjectOf(token) || token;
 }
 
 /** Returns the lifetime of a JWT in milliseconds. The expiry itself would need a correct clock on this device. */
 function lifetimeOf(token: string): number {
-  try {
-    const { iat, exp } = JSON.parse(atob((token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")));
-    if (exp > iat) return (exp - iat) * 1000;
-  } catch {
-    // Other tokens are renewed when a node refuses them.
-  }
-  return Number.POSITIVE_INFINITY;
+  const { iat = Number.NaN, exp = Number.NaN } = claimsOf(token);
+  return exp > iat ? (exp - iat) * 1000 : Number.POSITIVE_INFINITY; // other tokens are renewed when a node refuses them
 }

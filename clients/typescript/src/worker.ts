@@ -1,7 +1,7 @@
 import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { decode, encode } from "./convert.js";
-import { type RingmasterError, textOf } from "./error.js";
+import { type RingmasterError, share, textOf } from "./error.js";
 import type { Api, Input, Part, ReplyOf } from "./types.js";
 
 /** One attempt of a task. */
@@ -22,9 +22,6 @@ export interface Task<Report = never> {
   report(progress: Input<Report>): Promise<void>;
 }
 
-/** A program that both imports and requires the package has each class twice, so instanceof would miss some errors. */
-const permanent = Symbol.for("ringmaster.PermanentError");
-
 /** Ends a task without further attempts. With a code, it is a rejection. */
 export class PermanentError extends Error {
   override name = "PermanentError";
@@ -33,9 +30,9 @@ export class PermanentError extends Error {
   constructor(message: string, code: string | number = "") {
     super(message);
     this.code = String(code ?? "");
-    Object.defineProperty(this, permanent, { value: true });
   }
 }
+share(PermanentError, "PermanentError");
 
 type TaskFunction<Types> = (
   request: Part<Types, "0">,
@@ -286,6 +283,6 @@ function describe(thrown: unknown): { message: string; code?: string; permanent?
   const { name, code, rejection } = (thrown ?? {}) as Partial<RingmasterError>;
   if (name === "RingmasterError" && rejection && code === "rejected") return { ...rejection, permanent: true };
   const message = textOf(thrown).slice(0, messageLengthMax);
-  if (permanent in Object(thrown)) return { message, code: String(code ?? ""), permanent: true };
+  if (thrown instanceof PermanentError) return { message, code: String(code ?? ""), permanent: true };
   return { message };
 }

@@ -1,4 +1,4 @@
-// Package testnginx runs nginx with the configuration in docs/guides/clients.md, for tests two folders below the root.
+// Package testnginx runs nginx with the configuration in docs/guides/clients.md, for tests one or two folders below the root.
 package testnginx
 
 import (
@@ -24,6 +24,8 @@ type Addrs struct {
 	Pages string
 	// Nodes has three addresses.
 	Nodes []string
+	// With the files Certificate and Key, HTTP serves TLS and HTTP/2.
+	Certificate, Key string
 }
 
 const mainConfig = `
@@ -70,7 +72,13 @@ func Start(t *testing.T, program string, addrs Addrs) (stop func() string) {
 func config(t *testing.T, addrs Addrs) []byte {
 	guide, err := os.ReadFile("../../docs/guides/clients.md")
 	if err != nil {
+		guide, err = os.ReadFile("../docs/guides/clients.md")
+	}
+	if err != nil {
 		t.Fatal(err)
+	}
+	if addrs.Certificate != "" {
+		addrs.HTTP += fmt.Sprintf(" ssl http2; ssl_certificate %q; ssl_certificate_key %q", addrs.Certificate, addrs.Key)
 	}
 	replacer := strings.NewReplacer(
 		"listen 8080", "listen "+addrs.HTTP, "listen 8420", "listen "+addrs.GRPC, "127.0.0.1:3000", addrs.Pages,

@@ -5,6 +5,7 @@ exports.backoff = backoff;
 exports.sleep = sleep;
 exports.randomKey = randomKey;
 exports.parse = parse;
+exports.chunks = chunks;
 exports.unreachable = unreachable;
 // What attempts over HTTP and over the socket share.
 const error_js_1 = require("./error.js");
@@ -50,6 +51,18 @@ function parse(text) {
     }
     catch {
         return undefined;
+    }
+}
+/** Yields the text of a body, and calls `alive` before it waits for each chunk. */
+async function* chunks(body, alive) {
+    const reader = body.getReader();
+    const decoder = new TextDecoder();
+    for (;;) {
+        alive();
+        const { done, value } = await reader.read();
+        if (done)
+            return;
+        yield decoder.decode(value, { stream: true });
     }
 }
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */

@@ -27,6 +27,11 @@ type With<Kinds, Field extends string> = {
 export declare class Client<Kinds> {
     #private;
     constructor(api: Api<Kinds>, options: Options);
+    /**
+     * Replaces the option `token`, and applies it at once. `undefined` signs out. If the user changes, the previous one leaves all
+     * actors, live queries lose their data, and unfinished calls are not repeated. Subscriptions continue as the new user.
+     */
+    setToken(token: Options["token"]): void;
     /** Returns an actor. Every key exists, with an empty state. */
     actor<Name extends With<Kinds, "state">>(kind: Name, key: string): Actor<Kinds[Name]>;
     /** Returns a run of a workflow, whether or not it has started. */

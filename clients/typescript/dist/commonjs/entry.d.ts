@@ -1,7 +1,7 @@
 import { type Problem, RingmasterError } from "./error.js";
 /** What is known about a live query. Each change creates a new object. */
 export interface LiveState<T> {
-    /** The newest reply. It stays while the query reconnects, and is cleared by a rejection. */
+    /** The newest reply. It stays while the query reconnects, and is cleared by a rejection, a loss of access or a change of user. */
     readonly data?: T | undefined;
     /** A rejection, or why the query keeps failing. The client retries in any case, and clears it with the next reply. */
     readonly error?: RingmasterError | undefined;
@@ -33,4 +33,5 @@ export declare class Entry {
     request(): string;
     accept(value: Value, node: string): void;
     disconnect(shown?: Problem): void;
+    reset(): void;
 }

@@ -1,9 +1,21 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.RingmasterError = void 0;
+exports.share = share;
 exports.isTemporary = isTemporary;
 exports.textOf = textOf;
 exports.validated = validated;
+/** A program that both imports and requires the package has each class twice. This makes `instanceof` accept both. */
+function share(errorClass, name) {
+    const brand = Symbol.for(`ringmaster.${name}`);
+    Object.defineProperty(errorClass.prototype, brand, { value: true });
+    Object.defineProperty(errorClass, Symbol.hasInstance, {
+        value(value) {
+            // A subclass inherits this method.
+            return this === errorClass ? brand in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+        },
+    });
+}
 /** The error of every call, list, run and subscription. */
 class RingmasterError extends Error {
     name = "RingmasterError";
@@ -26,6 +38,7 @@ class RingmasterError extends Error {
     }
 }
 exports.RingmasterError = RingmasterError;
+share(RingmasterError, "RingmasterError");
 /** Reports whether another attempt can succeed, without a change by the caller. */
 function isTemporary({ code, committed }) {
     return !committed && ["unavailable", "not_ready", "overloaded", "outcome_unknown", "unreachable", "no_token"].includes(code);

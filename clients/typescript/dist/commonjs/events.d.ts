@@ -10,7 +10,7 @@ export type PublicEvent<Kind, Type = keyof Part<Kind, "events">> = Type extends 
 } : never;
 /** What a subscriber learns besides events. */
 export interface EventOptions {
-    /** Events are missing, say because the actor no longer has them. Later ones follow. */
+    /** Events may be missing, say because the actor no longer has them. Later ones follow. */
     onGap?: (() => void) | undefined;
     /** Gets a refusal, which ends the subscription, or a lasting outage, which does not. The default is `console.error`. */
     onError?: ((error: RingmasterError) => void) | undefined;
@@ -28,5 +28,5 @@ export declare class Events<Event> {
     /** Descriptions of the same events have equal IDs. */
     id: string, types: Methods | undefined, from?: string);
     /** Calls a listener once with each event, in order and through failovers, until the returned function is called. */
-    subscribe(listener: (event: Event) => void, { onGap, onError }?: EventOptions): () => void;
+    subscribe(listener: (event: Event) => void, options?: EventOptions): () => void;
 }

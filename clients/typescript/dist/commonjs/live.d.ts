@@ -9,4 +9,7 @@ export declare class LiveQueries {
     stateOf(call: string): LiveState<unknown>;
     /** Calls a listener with each state, until the returned function is called. */
     subscribe(call: string, decode: Entry["decode"], listener: (state: LiveState<never>) => void): () => void;
+    /** Forgets the replies of the previous user. */
+    reset(): void;
+    restartStreams(): void;
 }

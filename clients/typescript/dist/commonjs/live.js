@@ -41,6 +41,16 @@ class LiveQueries {
             });
         };
     }
+    /** Forgets the replies of the previous user. */
+    reset() {
+        for (const [entry] of this.#followed.values())
+            entry.reset();
+        this.restartStreams();
+    }
+    restartStreams() {
+        for (const stream of this.#streams)
+            stream.restart();
+    }
     /** Serves a query by either the socket or a stream, until the returned function is called. Each new socket takes it back. */
     #follow(entry) {
         const { socket } = this.transport;

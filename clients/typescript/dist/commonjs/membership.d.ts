@@ -1,5 +1,6 @@
 import { RingmasterError } from "./error.js";
 import { type Message, type Socket } from "./socket.js";
+import type { Token } from "./token.js";
 /** What is known about a membership. Each change creates a new object. */
 export interface PresenceState {
     /** Whether the client is a member, and can exchange broadcasts now. */
@@ -17,11 +18,12 @@ export declare const absent: PresenceState;
 export declare class Memberships {
     #private;
     readonly socket: Socket;
+    readonly token: Token;
     /** Those that are in use, by actor. */
     readonly byActor: Map<string, Membership>;
     /** Counts the requests to join. */
     attempts: number;
-    constructor(socket: Socket);
+    constructor(socket: Socket, token: Token);
     of(actor: string): Membership;
     /** Sends a broadcast once the rate allows it, unless a newer one with the same key replaces it. */
     pace(key: string, send: () => void): void;
@@ -33,6 +35,9 @@ declare class Membership {
     constructor(all: Memberships, actor: string);
     join(request: string, holder: (state: PresenceState) => void): () => void;
     listen(listener: (message: Message) => void): () => void;
+    /** Starts again for another user. The previous user's connection has ended. */
+    reset(): void;
+    retryIfForbidden(): void;
     broadcast(name: string, data: string): void;
 }
 export {};

@@ -11,6 +11,7 @@ const burstTime = 100 * broadcastInterval;
 /** What the memberships of a client share. */
 class Memberships {
     socket;
+    token;
     /** Those that are in use, by actor. */
     byActor = new Map();
     /** Counts the requests to join. */
@@ -18,8 +19,9 @@ class Memberships {
     #waiting = new Map();
     #nextAt = -burstTime;
     #timer;
-    constructor(socket) {
+    constructor(socket, token) {
         this.socket = socket;
+        this.token = token;
     }
     of(actor) {
         const membership = this.byActor.get(actor) ?? new Membership(this, actor);
@@ -28,14 +30,17 @@ class Memberships {
     }
     /** Sends a broadcast once the rate allows it, unless a newer one with the same key replaces it. */
     pace(key, send) {
+        this.#waiting.delete(key); // the newer one must not overtake those of other keys
         this.#waiting.set(key, send);
         this.#flush();
     }
     #flush() {
         const now = performance.now();
         clearTimeout(this.#timer);
+        // Waiting broadcasts leave together, on credit. One by one, a key that keeps moving to the end would starve.
+        const limit = this.#nextAt > now ? now : now + burstTime;
         for (const [key, send] of this.#waiting) {
-            if (this.#nextAt > now) {
+            if (this.#nextAt > limit) {
                 this.#timer = setTimeout(() => this.#flush(), broadcastInterval);
                 return;
             }
@@ -51,9 +56,11 @@ class Membership {
     state = exports.absent;
     #all;
     #actor;
-    #holders = new Set();
+    /** Each has the request of its join. The newest is last. */
+    #holders = new Map();
     #listeners = new Set();
-    #request = "";
+    /** The request with which the client may be a member. The actor sees no other one until the client has left. */
+    #sent;
     #subscription;
     #leaving = false;
     constructor(all, actor) {
@@ -62,16 +69,34 @@ class Membership {
     }
     join(request, holder) {
         // One more holder must not bring a dismissed member back.
-        const isNew = !this.#holders.size || request !== this.#request;
-        this.#request = request;
-        if (isNew && !this.#subscription)
-            this.#enter();
+        const isNew = request !== this.#newest();
+        if (isNew && !this.#subscription && this.state !== exports.absent)
+            this.#update(exports.absent);
+        this.#holders.set(holder, request);
         if (this.state !== exports.absent)
             (0, listeners_js_1.notify)(this.#holders, this.state, [holder]);
-        return this.#keep(this.#holders, holder);
+        if (isNew && !this.#subscription)
+            this.#enter();
+        else if (isNew && !this.#leaving && this.#subscription?.needsToken)
+            this.#all.socket.add(this.#subscription);
+        return this.#remover(this.#holders, holder);
     }
     listen(listener) {
-        return this.#keep(this.#listeners, listener);
+        this.#listeners.add(listener);
+        return this.#remover(this.#listeners, listener);
+    }
+    /** Starts again for another user. The previous user's connection has ended. */
+    reset() {
+        this.#sent = undefined;
+        if (this.#leaving)
+            return;
+        this.#stop();
+        if (this.#holders.size)
+            this.#enter();
+    }
+    retryIfForbidden() {
+        if (this.#holders.size && !this.#subscription && this.state.error?.code === "forbidden")
+            this.#enter();
     }
     broadcast(name, data) {
         if (!this.state.connected)
@@ -82,50 +107,75 @@ class Membership {
                 this.#fail(true, socket_js_1.tooLarge);
         });
     }
-    #keep(set, member) {
-        set.add(member);
+    #newest() {
+        return [...this.#holders.values()].pop();
+    }
+    /** Reports whether the client may be a member with a request that no holder has. */
+    #isOutdated() {
+        return this.#sent !== undefined && ![...this.#holders.values()].includes(this.#sent);
+    }
+    #remover(from, member) {
         return () => {
             // React unsubscribes and subscribes again at once.
-            if (set.delete(member))
+            if (from.delete(member))
                 setTimeout(() => this.#release());
         };
     }
-    async #release() {
-        if (this.#holders.size || this.#leaving)
+    #release() {
+        if (!this.#holders.size || (this.state.connected && this.#isOutdated()))
+            void this.#leave();
+    }
+    /** Leaves the actor, and joins it again if there are holders by then. */
+    async #leave() {
+        if (this.#leaving)
             return;
-        this.state = exports.absent;
+        if (this.state !== exports.absent)
+            this.#update(exports.absent);
         if (this.#subscription) {
             this.#leaving = true;
-            await this.#all.socket.remove(this.#subscription);
+            if (await this.#all.socket.remove(this.#subscription))
+                this.#sent = undefined;
             this.#subscription = undefined;
             this.#leaving = false;
         }
+        const isNeeded = this.#listeners.size || this.#sent !== undefined;
         if (this.#holders.size)
             this.#enter();
-        else if (!this.#listeners.size && this.#all.byActor.get(this.#actor) === this)
+        else if (!isNeeded && this.#all.byActor.get(this.#actor) === this)
             this.#all.byActor.delete(this.#actor);
     }
+    #stop() {
+        if (this.#subscription)
+            void this.#all.socket.remove(this.#subscription);
+        this.#subscription = undefined;
+    }
     #enter() {
-        const { socket } = this.#all;
+        const { socket, token } = this.#all;
         let resumes = false;
         let failures = 0;
         const end = (problem) => {
-            if (problem.code === "not_member" && resumes && !this.state.connected) {
-                resumes = false; // the grace period is over
-                socket.add(subscription);
+            if (socket.retry(subscription, problem, ++failures))
+                return subscription.lost(problem, failures);
+            const isForbidden = problem.code === "forbidden";
+            const hasTimedOut = problem.code === "not_member" && resumes && !this.state.connected;
+            const hasNewerRequest = !resumes && this.#sent !== this.#newest();
+            // A node that forbids a resumption leaves the membership as it is.
+            if (!isForbidden || !resumes)
+                this.#sent = undefined;
+            if (this.#holders.size && (hasTimedOut || hasNewerRequest)) {
+                resumes = false;
+                return socket.add(subscription);
             }
-            else if (socket.retry(subscription, problem, ++failures)) {
-                subscription.lost(problem, failures);
-            }
-            else {
-                void socket.remove(subscription);
-                this.#subscription = undefined;
-                this.#update({ ...exports.absent, error: new error_js_1.RingmasterError(problem) });
-            }
+            // The socket repeats a forbidden request with the next token.
+            if (!isForbidden || !token.renews)
+                this.#stop();
+            this.#update({ ...exports.absent, error: new error_js_1.RingmasterError(problem) });
         };
         const subscription = {
             request: () => {
-                const how = resumes ? '"resume":true' : `"request":${this.#request}`;
+                this.#sent ??= this.#newest();
+                resumes ||= !this.#holders.size || this.#isOutdated(); // only to leave
+                const how = resumes ? '"resume":true' : `"request":${this.#sent}`;
                 return `"type":"join",${this.#actor},${how},"attempt":${++this.#all.attempts}`;
             },
             lost: (problem, failures) => {
@@ -146,7 +196,10 @@ class Membership {
                     return;
                 resumes = true;
                 failures = 0;
-                this.#update({ connected: true, id: socket.hello?.client, send, listen });
+                if (this.#holders.size && this.#isOutdated())
+                    void this.#leave();
+                else
+                    this.#update({ connected: true, id: socket.hello?.client, send, listen });
             },
         };
         this.#subscription = subscription;

@@ -1,5 +1,6 @@
 import { type Failure, type Timer } from "./attempt.js";
 import { type Problem } from "./error.js";
+import type { Owner } from "./owner.js";
 import type { Transport } from "./transport.js";
 /** The class WebSocket of a runtime, or of a package such as ws. */
 export type SocketClass = new (url: string) => {
@@ -15,6 +16,7 @@ export interface Message {
     caller?: string;
     heartbeat_ms: number;
     bytes_max: number;
+    parts?: boolean;
     reply?: unknown;
     digest?: string;
     name: string;
@@ -34,9 +36,10 @@ export interface Subscription {
     lost(problem: Problem, failures: number): void;
     /** Whether HTTP can serve it meanwhile. */
     hasFallback?: boolean;
-    /** The socket sets these: the ID of its newest request, and the timer for the next. */
+    /** The socket sets these: the ID of its newest request, the timer for the next, and whether the next token repeats it. */
     id?: number;
     timer?: Timer;
+    needsToken?: boolean;
 }
 export declare const tooLarge: Problem;
 /** Keeps a connection to some node while it is in use. */
@@ -48,12 +51,16 @@ export declare class Socket {
     hello: Message | undefined;
     constructor(transport: Transport, socketClass?: SocketClass | false | undefined);
     /** Sends a call to a node, and returns its result. It returns nothing if the call has not run, and needs HTTP. */
-    call(node: string, fields: string, signal: AbortSignal): Promise<Message | Failure | undefined>;
+    call(node: string, fields: string, owner: Owner, signal: AbortSignal, alive: () => void): Promise<Message | Failure | undefined>;
     /** Sends a message, unless there is no connection, or the node would close it for the size. */
     send(id: number | undefined, fields: string): boolean;
     add(subscription: Subscription): void;
-    /** Cancels a subscription, and waits for its end. */
-    remove(subscription: Subscription): Promise<void>;
+    /** Cancels a subscription, waits for its end, and reports whether a node has confirmed that. */
+    remove(subscription: Subscription): Promise<boolean>;
+    /** Gives the node a token from a new source. */
+    renew(): void;
+    /** Makes the previous user leave all actors. */
+    signOut(): void;
     /** Sends a subscription that has ended again. */
     repeat(subscription: Subscription, delay: number): void;
     /** Repeats a subscription that has failed, at another node if that may help. It returns false if the problem is final. */

@@ -4,6 +4,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Stream = void 0;
 const attempt_js_1 = require("./attempt.js");
+const browser_js_1 = require("./browser.js");
 const error_js_1 = require("./error.js");
 const transport_js_1 = require("./transport.js");
 /** The times, in milliseconds, for a response to begin, and between two of the keepalives that a node sends every 15 s. */
@@ -42,6 +43,9 @@ class Stream {
         else
             this.#end.abort();
     }
+    restart() {
+        this.#end.abort();
+    }
     #restartIn(delay) {
         this.#restartAt = Math.min(this.#restartAt, performance.now() + delay);
         this.#schedule();
@@ -64,8 +68,17 @@ class Stream {
             const entries = [...this.entries.values()];
             this.#end = new AbortController();
             this.#restartAt = Number.POSITIVE_INFINITY;
+            let hidden;
+            (0, browser_js_1.whenCached)(this.#end.signal, (shown) => {
+                hidden = shown;
+                this.restart();
+                for (const entry of this.entries.values())
+                    entry.disconnect();
+            });
             const failure = await this.#connect(node, entries);
             this.#keepFor(Number.POSITIVE_INFINITY);
+            if (hidden)
+                await hidden;
             if (!failure)
                 continue;
             this.transport.leave(node, failure.problem);
@@ -103,6 +116,8 @@ class Stream {
             let open = entries.length;
             let isProblem = false;
             for await (const line of lines(response.body, () => expectWithin(silenceTimeout))) {
+                if (end.signal.aborted && !silent)
+                    return undefined; // a listener may have signed out
                 isProblem ||= line === "event: problem";
                 if (!line.startsWith("data: "))
                     continue;
@@ -158,14 +173,9 @@ class Stream {
 exports.Stream = Stream;
 /** Yields the lines of a body, and calls `alive` before it waits for each chunk. */
 async function* lines(body, alive) {
-    const reader = body.getReader();
-    const decoder = new TextDecoder();
-    for (let rest = "";;) {
-        alive();
-        const { done, value } = await reader.read();
-        if (done)
-            return;
-        const parts = decoder.decode(value, { stream: true }).split("\n");
+    let rest = "";
+    for await (const chunk of (0, attempt_js_1.chunks)(body, alive)) {
+        const parts = chunk.split("\n");
         parts[0] = rest + parts[0];
         rest = parts.pop();
         yield* parts;

@@ -1,6 +1,8 @@
 import { Failure } from "./attempt.js";
 import { type Problem } from "./error.js";
+import { Owner } from "./owner.js";
 import { Socket, type SocketClass } from "./socket.js";
+import { type Start } from "./starts.js";
 import { Token, type TokenSource } from "./token.js";
 /** The options of `connect`. */
 export interface Options {
@@ -41,6 +43,8 @@ export declare class Transport {
     readonly nodes: string[];
     readonly token: Token;
     readonly socket: Socket;
+    /** The subscriptions to events that have no position yet. */
+    readonly starts: Set<Start>;
     /** The node in use. */
     node: string;
     constructor({ nodes, token, timeout, WebSocket }: Options);
@@ -50,7 +54,7 @@ export declare class Transport {
     /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
     request<T>(path: string, request: Request): Promise<T>;
     /** Sends one request, and returns a successful response. It throws if the connection fails. */
-    open(node: string, path: string, body: string | undefined, headers: Record<string, string>, signal: AbortSignal, inTime?: () => boolean): Promise<Response | Failure>;
+    open(node: string, path: string, body: string | undefined, headers: Record<string, string>, signal: AbortSignal, inTime?: () => boolean, owner?: Owner): Promise<Response | Failure>;
     /** Handles a node's error for a request with a token. */
     refusal(problem: Problem, token: string | undefined, mayBeCopy?: boolean): Failure;
 }

@@ -4,13 +4,18 @@ exports.Transport = void 0;
 exports.badResponse = badResponse;
 const attempt_js_1 = require("./attempt.js");
 const error_js_1 = require("./error.js");
+const owner_js_1 = require("./owner.js");
 const socket_js_1 = require("./socket.js");
+const starts_js_1 = require("./starts.js");
 const token_js_1 = require("./token.js");
 /** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
 const timeoutMax = 30 * 60_000;
 /** The time that a node gets for a first attempt, and what the network may add to it. */
 const firstPatience = 5000;
 const networkMargin = 2000;
+/** A page can't see the progress of an upload. So that gets a millisecond for every few bytes, up to a node's limit of 20 s in all. */
+const uploadRate = 16;
+const uploadMarginMax = 13_000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
 /** After these refusals, a node still tells the outcome. */
@@ -20,6 +25,8 @@ class Transport {
     nodes;
     token;
     socket;
+    /** The subscriptions to events that have no position yet. */
+    starts = new Set();
     /** The node in use. */
     node;
     #timeout;
@@ -53,12 +60,17 @@ class Transport {
         let problem = { code: "unavailable", message: "the timeout ended before the first attempt" };
         let inDoubt = false;
         let patience = firstPatience;
+        const owner = new owner_js_1.Owner(this.token);
+        if (this.starts.size)
+            await (0, starts_js_1.awaitStarts)(this.starts, left() / 2, signal);
         for (let failures = 0, refusals = 0; left() > 0 && !signal?.aborted;) {
             const [node, began] = [this.node, Date.now()];
-            const result = await this.#attempt(node, path, request, patience, left);
+            const result = await this.#attempt(node, path, request, owner, patience, left);
             if (!(result instanceof attempt_js_1.Failure))
                 return result;
             problem = result.problem;
+            if (idempotencyKey)
+                owner.failed(result);
             inDoubt ||= result.inDoubt && idempotencyKey !== undefined;
             // During a rolling upgrade, only some nodes may accept a new token.
             const renews = problem.code === "unauthenticated" && this.token.renews && refusals++ < this.nodes.length;
@@ -75,12 +87,12 @@ class Transport {
             problem = { code: "canceled", message: (0, error_js_1.textOf)(signal.reason) };
         if (inDoubt && !attempt_js_1.sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
             const question = { body: "", idempotencyKey, signal };
-            const outcome = await this.#attempt(this.node, outcomePath, question, firstPatience, left);
+            const outcome = await this.#attempt(this.node, outcomePath, question, owner, firstPatience, left);
             inDoubt = outcome instanceof attempt_js_1.Failure || outcome?.state !== "fenced";
         }
         throw new error_js_1.RingmasterError(problem, idempotencyKey, inDoubt);
     }
-    async #attempt(node, path, request, patience, left) {
+    async #attempt(node, path, request, owner, patience, left) {
         const { body, idempotencyKey, maxLag, signal, target } = request;
         const timeout = Math.ceil(Math.min(patience, left() * 0.9));
         const headers = { "Request-Timeout": `${timeout}ms` };
@@ -90,21 +102,28 @@ class Transport {
             headers.Read = `stale; max-lag=${Math.ceil(maxLag)}ms`;
         const attempt = new AbortController();
         const abort = () => attempt.abort(new Error("timed out"));
-        const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
+        let timer;
+        // An attempt continues while its reply arrives.
+        const alive = (extra = 0) => {
+            clearTimeout(timer);
+            timer = setTimeout(abort, Math.min(patience + networkMargin + extra, left()));
+        };
+        alive(Math.min(Math.floor((body?.length ?? 0) / uploadRate), uploadMarginMax));
         signal?.addEventListener("abort", abort);
         try {
             if (target) {
                 // A header loses the spaces at the end of a key, and all attempts need the same one.
                 const call = { ...target, idempotency_key: idempotencyKey?.trim(), timeout_ms: timeout, max_lag_ms: maxLag && Math.ceil(maxLag) };
-                const result = await this.socket.call(node, `${JSON.stringify(call).slice(1, -1)},"request":${body}`, attempt.signal);
+                const fields = `${JSON.stringify(call).slice(1, -1)},"request":${body}`;
+                const result = await this.socket.call(node, fields, owner, attempt.signal, alive);
                 if (result)
                     return result instanceof attempt_js_1.Failure ? result : result.reply;
             }
             // The device may sleep while it waits for a token.
-            const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
+            const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0, owner);
             if (response instanceof attempt_js_1.Failure)
                 return response;
-            const json = (0, attempt_js_1.parse)(await response.text());
+            const json = (0, attempt_js_1.parse)(await read(response, alive));
             return json === undefined || (target && !this.#isReply(node, response)) ? badResponse(node, response) : json;
         }
         catch (thrown) {
@@ -123,7 +142,7 @@ class Transport {
         return true;
     }
     /** Sends one request, and returns a successful response. It throws if the connection fails. */
-    async open(node, path, body, headers, signal, inTime = () => true) {
+    async open(node, path, body, headers, signal, inTime = () => true, owner) {
         let token;
         try {
             token = await this.token.get();
@@ -133,6 +152,9 @@ class Transport {
         catch (thrown) {
             return new attempt_js_1.Failure({ code: "no_token", message: (0, error_js_1.textOf)(thrown) });
         }
+        const refusal = owner?.admit(token);
+        if (refusal)
+            return refusal;
         if (token)
             headers.Authorization = `Bearer ${token}`;
         if (body !== undefined)
@@ -154,6 +176,16 @@ class Transport {
     }
 }
 exports.Transport = Transport;
+/** Returns the text of a response, and reports the progress of one that may be large. */
+async function read(response, alive) {
+    const isSmall = Number(response.headers.get("Content-Length") ?? Number.NaN) < 4096;
+    if (isSmall || !response.body?.getReader)
+        return response.text();
+    let text = "";
+    for await (const chunk of (0, attempt_js_1.chunks)(response.body, alive))
+        text += chunk;
+    return text;
+}
 /** Returns the time that is left. Only the wall clock counts a device's sleep, and only the other never jumps back. */
 function countdown(timeout) {
     const [wall, steady] = [Date.now(), performance.now()];

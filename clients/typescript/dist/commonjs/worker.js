@@ -5,8 +5,6 @@ exports.worker = worker;
 const node_crypto_1 = require("node:crypto");
 const convert_js_1 = require("./convert.js");
 const error_js_1 = require("./error.js");
-/** A program that both imports and requires the package has each class twice, so instanceof would miss some errors. */
-const permanent = Symbol.for("ringmaster.PermanentError");
 /** Ends a task without further attempts. With a code, it is a rejection. */
 class PermanentError extends Error {
     name = "PermanentError";
@@ -14,10 +12,10 @@ class PermanentError extends Error {
     constructor(message, code = "") {
         super(message);
         this.code = String(code ?? "");
-        Object.defineProperty(this, permanent, { value: true });
     }
 }
 exports.PermanentError = PermanentError;
+(0, error_js_1.share)(PermanentError, "PermanentError");
 /** A recorded request is useless after this many seconds. */
 const tolerance = 5 * 60;
 const bodyBytesMax = 64 << 20;
@@ -253,7 +251,7 @@ function describe(thrown) {
     if (name === "RingmasterError" && rejection && code === "rejected")
         return { ...rejection, permanent: true };
     const message = (0, error_js_1.textOf)(thrown).slice(0, messageLengthMax);
-    if (permanent in Object(thrown))
+    if (thrown instanceof PermanentError)
         return { message, code: String(code ?? ""), permanent: true };
     return { message };
 }
