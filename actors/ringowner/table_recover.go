@@ -63,7 +63,7 @@ func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) 
 	table.Archive = 0 // the recovered groups reuse indexes
 	table.Epoch = max(table.GetEpoch(), m.GetEpoch())
 	change := advance(table)
-	if feature.Histories.InUse(table) {
+	if feature.Histories.Writable(table) {
 		table.Recovered = table.GetEpoch()
 	}
 	return change, nil

@@ -278,7 +278,7 @@ func (d *relationDisaster) run(interrupted bool) {
 }
 
 func TestRelationsSurviveARecovery(t *testing.T) {
-	for _, seed := range seeds(t, 8) {
+	for _, seed := range seeds(t, 12) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			const nodes = 4
 			cfg := Config{Seed: seed, Nodes: nodes, Partitions: 6, SeparateLogs: seed%4 < 2, Behaviors: []*actors.Behavior{peerBehavior()}}
