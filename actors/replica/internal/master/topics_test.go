@@ -57,6 +57,27 @@ func TestFailingSubscribersBackOff(t *testing.T) {
 	}
 }
 
+func TestOperatorDiscardsTheLagOfSubscribersThatBackOff(t *testing.T) {
+	const count = 30
+	r := newRooms(t, shared.Limits{SendWindow: 1})
+	for i := range count {
+		r.do(strconv.Itoa(i), "subscribe")
+	}
+	for _, text := range []string{"fail", "fail again", "next"} {
+		r.do("ann", "publish "+text)
+	}
+	r.advance(25 * time.Second)
+	if got := r.backlog().GetFailingSends(); got != count {
+		t.Errorf("%d failing sends are reported, want %d", got, count)
+	}
+	discard := &messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_DISCARD}
+	r.call(&messages.Call{Question: &messages.Question{Question: &messages.Question_Failing{Failing: discard}}})
+	r.advance(3 * time.Second)
+	if r.done["next"] != count || r.backlog() != nil {
+		t.Errorf("these ran: %v; the backlog is %v", r.done, r.backlog())
+	}
+}
+
 func TestErasureTakesBackAFailingMessageBehindAFailingSend(t *testing.T) {
 	r := newRooms(t, shared.Limits{})
 	r.do("other", "send archive fail")

@@ -55,6 +55,10 @@ func (o *Outbox) checkErasures() {
 
 // removalsFor returns the reports for the erased senders of a partition whose sends are all delivered.
 func (o *Outbox) removalsFor(offset uint32, erasures *messages.Erasures) (reports []*messages.Delivered) {
+	awaited := map[uint64]uint64{} // by partition
+	for _, e := range erasures.GetSends() {
+		awaited[e.GetPartition()] = max(awaited[e.GetPartition()], e.GetSequence())
+	}
 	bySender := map[streamID]map[uint32][]*outgoingSend{}
 	for _, e := range erasures.GetSends() {
 		id := streamID{offset, e.GetPartition()}
@@ -63,7 +67,7 @@ func (o *Outbox) removalsFor(offset uint32, erasures *messages.Erasures) (report
 				continue // the senders in a tail are unknown
 			}
 			if bySender[id] == nil {
-				bySender[id] = st.bySender()
+				bySender[id] = st.bySender(awaited[id.to])
 			}
 		}
 		reports = append(reports, removalsOf(id, e, bySender[id][e.GetSender()])...)
@@ -71,10 +75,13 @@ func (o *Outbox) removalsFor(offset uint32, erasures *messages.Erasures) (report
 	return reports
 }
 
-// bySender groups the sends in memory by their tags.
-func (st *stream) bySender() map[uint32][]*outgoingSend {
+// bySender groups the sends in memory by their tags, at least up to a number.
+func (st *stream) bySender(upTo uint64) map[uint32][]*outgoingSend {
 	groups := map[uint32][]*outgoingSend{anySender: st.sends}
 	for _, s := range st.sends {
+		if s.send.GetSequence() > upTo {
+			break
+		}
 		tag := SenderTag(senderOf(s.send))
 		groups[tag] = append(groups[tag], s)
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
@@ -25,6 +26,11 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		o.logUnknown(s, reply)
 	}
 	f := o.failureOf(st, s)
+	if s.followsBackoff {
+		// Its longer pauses must not delay the report to operators, so count the attempts that doubling pauses would have had.
+		usual := bits.Len64(f.Lasted() / 2)
+		f.Failures = max(f.Failures, min(usual, o.env.Cfg.Limits.SendFailures-1))
+	}
 	o.failing.Failed(f, reply)
 	pause := f.Pause()
 	if (s.compensated && !s.ofTopic()) || s.unknown || reply.GetNeedsProgram() {

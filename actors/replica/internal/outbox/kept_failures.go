@@ -1,21 +1,19 @@
 package outbox
 
 import (
-	"cmp"
-	"slices"
+	"container/heap"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 const (
-	// keptFailureTicks is how long a keptFailure waits for the repetition of its message. It outlasts an actor's backoff.
-	keptFailureTicks = 200
-	// keptCheckTicks is the interval at which kept failures are checked, and askAgainTicks that at which a retry is repeated.
-	keptCheckTicks, askAgainTicks = 2, 40
+	// After its pause, a keptFailure has up to checksMax checks, checkTicks apart. They outlast an actor's backoff.
+	checksMax, checkTicks = 5, 40
+	// These limit the checks of one tick, so that healthy subscribers go first. The second applies while other sends wait.
+	checksPerTick, throttledChecksPerTick = 100, 16
 	// keptBytesMin keeps a tiny Limits.SendBytes from hiding a few failures.
 	keptBytesMin = 1 << 20
 )
@@ -25,19 +23,21 @@ const (
 type keptFailure struct {
 	record *failing.Record
 	stream streamID
+	pair   pair
 	// header is the correlation ID of the send that was taken back.
 	header   string
 	backsOff bool
-	// The topic is asked for the repetition at the tick retryAt. The record is dropped at the tick until.
-	retryAt, until uint64
+	// checkAt is the tick of the next check, and checks counts the earlier ones.
+	checkAt uint64
+	checks  int
+	// index is its position in the keptQueue.
+	index int
 }
 
 func (k *keptFailure) bytes() int {
 	w := k.record.Work
 	return failureBytes + len(w.GetKey()) + len(w.GetName()) + len(w.GetPayload())
 }
-
-func (k *keptFailure) pauseUntil(tick uint64) { k.retryAt, k.until = tick, tick+keptFailureTicks }
 
 // keepFailure moves the failures of a message that was taken back to Outbox.keptFailures.
 func (a *Attempt) keepFailure() {
@@ -46,18 +46,19 @@ func (a *Attempt) keepFailure() {
 		return
 	}
 	o.dropKeptFailure(s.pair())
-	k := &keptFailure{record: s.failure, stream: a.stream.id, header: a.correlationID, backsOff: s.backsOff}
+	k := &keptFailure{record: s.failure, stream: a.stream.id, pair: s.pair(), header: a.correlationID, backsOff: s.backsOff}
 	s.failure = nil
 	if o.env.KeptFailures.Load() >= max(o.env.Within(o.env.Cfg.Limits.SendBytes/2), keptBytesMin) {
 		o.failing.Forget(k.record) // the topic's timer ends the pause
 		return
 	}
 	k.record.Behind = func() []*failing.Record { return nil }
-	k.record.RetryNow = func() { k.pauseUntil(min(k.retryAt, o.env.Tick)) }
-	k.pauseUntil(o.env.Tick)
+	k.record.RetryNow = func() { o.keptQueue.move(k, min(k.checkAt, o.env.Tick)) }
+	k.checkAt = o.env.Tick
 	if k.backsOff {
-		k.pauseUntil(max(s.pausedUntil, o.env.Tick))
+		k.checkAt = max(s.pausedUntil, o.env.Tick)
 	}
+	heap.Push(&o.keptQueue, k)
 	o.keptFailures[s.pair()] = k
 	o.keptUsage.Add(&o.env.KeptFailures, k.bytes())
 }
@@ -79,39 +80,24 @@ func (a *Attempt) resumeFailure() {
 // checkKeptFailures ends the pauses that are over. It unlists the messages that were not repeated, as after the erasure of their
 // publisher.
 func (o *Outbox) checkKeptFailures() {
-	if !o.env.Every(keptCheckTicks) {
-		return
-	}
-	var due []pair
-	for p, k := range o.keptFailures {
-		if k.until <= o.env.Tick && !o.delays(k.stream) {
-			o.dropKeptFailure(p)
-		} else if k.backsOff && k.retryAt <= o.env.Tick {
-			due = append(due, p)
-		}
-	}
-	slices.SortFunc(due, func(a, b pair) int {
-		return cmp.Or(cmp.Compare(o.keptFailures[a].retryAt, o.keptFailures[b].retryAt),
-			rows.CompareActors(a.from, b.from), rows.CompareActors(a.to, b.to))
-	})
-	limit := retriesMax
+	limit := checksPerTick
 	if len(o.throttled) > 0 {
-		limit = throttledRetriesMax
+		limit = throttledChecksPerTick
 	}
-	for i, p := range due {
-		k := o.keptFailures[p]
-		if i >= limit {
-			k.until += keptCheckTicks // the topic has not been asked
+	for ; limit > 0 && len(o.keptQueue) > 0 && o.keptQueue[0].checkAt <= o.env.Tick; limit-- {
+		k := o.keptQueue[0]
+		if k.checks >= checksMax && !o.delays(k.stream) {
+			o.dropKeptFailure(k.pair)
 			continue
 		}
-		k.retryAt = o.env.Tick + askAgainTicks
-		request := o.retriesOf(p.from.Key)
-		request.Retries = append(request.Retries, &messages.TopicReceipts_Receipt{Kind: p.to.Kind, Key: p.to.Key, CorrelationId: k.header})
+		k.checks++
+		o.keptQueue.move(k, o.env.Tick+checkTicks)
+		if to := k.pair.to; k.backsOff {
+			request := o.retriesOf(k.pair.from.Key)
+			request.Retries = append(request.Retries, &messages.TopicReceipts_Receipt{Kind: to.Kind, Key: to.Key, CorrelationId: k.header})
+		}
 	}
 }
-
-// These limit the retries of one check, so that healthy subscribers go first. The second applies while other sends wait.
-const retriesMax, throttledRetriesMax = 200, 32
 
 // delays reports whether a stream may have a repetition that has not had its attempt.
 func (o *Outbox) delays(id streamID) bool {
@@ -152,6 +138,9 @@ func (o *Outbox) dropKeptFailure(p pair) {
 }
 
 func (o *Outbox) removeKeptFailure(p pair) {
-	o.keptUsage.Add(&o.env.KeptFailures, -o.keptFailures[p].bytes())
+	k := o.keptFailures[p]
+	k.record.RetryNow = nil
+	heap.Remove(&o.keptQueue, k.index)
+	o.keptUsage.Add(&o.env.KeptFailures, -k.bytes())
 	delete(o.keptFailures, p)
 }

@@ -109,6 +109,7 @@ type Outbox struct {
 	receipts map[string][]*Attempt
 	// keptFailures is keyed by a topic and its subscriber.
 	keptFailures map[pair]*keptFailure
+	keptQueue    keptQueue
 	keptUsage    shared.Usage
 	// retries has the ends of pauses that their topics don't know of yet, by topic.
 	retries map[string]*messages.TopicReceipts
