@@ -258,7 +258,7 @@ func (l *life) stallLog() {
 	l.run("call", app.Accounts+"/none", app.State.Name(), "--addr", l.site.addressOf(node))
 	l.must(pipe.Close())
 	l.restart(l.site.without(node)[1])
-	l.heal()
+	l.awaitOutput(node+" has dropped", "status")
 	l.restart(node)
 }
 
