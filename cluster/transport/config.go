@@ -151,8 +151,8 @@ type Config struct {
 	ElementsMax int
 	// PeersMax limits the known peers. Default: 1024.
 	PeersMax int
-	// ConnectionsMax limits accepted connections, including handshakes. Default: 4096, or an eighth of 'ulimit -n' if
-	// that is less.
+	// ConnectionsMax limits accepted connections, including handshakes. Default: 4096. A node allows at most an eighth
+	// of 'ulimit -n'.
 	ConnectionsMax int
 }
 
@@ -188,7 +188,8 @@ func (c Config) withDefaults() (Config, error) {
 	c.FrameBytes = cmp.Or(c.FrameBytes, frameBytes)
 	c.ElementsMax = cmp.Or(c.ElementsMax, elementsMax)
 	c.PeersMax = cmp.Or(c.PeersMax, 1024)
-	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, min(4096, machine.DivideDescriptors().Peers))
+	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, 4096)
+	c.ConnectionsMax = min(c.ConnectionsMax, machine.DivideDescriptors().Peers)
 	if c.Lane == nil {
 		c.Lane = DefaultLane
 	}
