@@ -167,9 +167,11 @@ type Backlog struct {
 	FullTopics     uint64   `protobuf:"varint,220,opt,name=full_topics,json=fullTopics,proto3" json:"full_topics,omitempty"`
 	FullTopicNames []string `protobuf:"bytes,221,rep,name=full_topic_names,json=fullTopicNames,proto3" json:"full_topic_names,omitempty"`
 	// The most messages that a topic keeps for its subscribers.
-	TopicLag      uint64 `protobuf:"varint,222,opt,name=topic_lag,json=topicLag,proto3" json:"topic_lag,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TopicLag uint64 `protobuf:"varint,222,opt,name=topic_lag,json=topicLag,proto3" json:"topic_lag,omitempty"`
+	// The number of groups whose actors still restate their relations, after a recovery or a restore.
+	ReconcilingGroups uint64 `protobuf:"varint,223,opt,name=reconciling_groups,json=reconcilingGroups,proto3" json:"reconciling_groups,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Backlog) Reset() {
@@ -310,6 +312,13 @@ func (x *Backlog) GetFullTopicNames() []string {
 func (x *Backlog) GetTopicLag() uint64 {
 	if x != nil {
 		return x.TopicLag
+	}
+	return 0
+}
+
+func (x *Backlog) GetReconcilingGroups() uint64 {
+	if x != nil {
+		return x.ReconcilingGroups
 	}
 	return 0
 }
@@ -990,7 +999,7 @@ var File_ringmaster_backlog_proto protoreflect.FileDescriptor
 const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\n" +
 	"\x18ringmaster_backlog.proto\x12\n" +
-	"ringmaster\x1a\x1cringmaster_transaction.proto\"\xed\x04\n" +
+	"ringmaster\x1a\x1cringmaster_transaction.proto\"\x9d\x05\n" +
 	"\aBacklog\x12%\n" +
 	"\x0efailing_timers\x18\x01 \x01(\x04R\rfailingTimers\x12#\n" +
 	"\rfailing_sends\x18\x02 \x01(\x04R\ffailingSends\x12#\n" +
@@ -1009,7 +1018,8 @@ const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\vfull_topics\x18\xdc\x01 \x01(\x04R\n" +
 	"fullTopics\x12)\n" +
 	"\x10full_topic_names\x18\xdd\x01 \x03(\tR\x0efullTopicNames\x12\x1c\n" +
-	"\ttopic_lag\x18\xde\x01 \x01(\x04R\btopicLag\"k\n" +
+	"\ttopic_lag\x18\xde\x01 \x01(\x04R\btopicLag\x12.\n" +
+	"\x12reconciling_groups\x18\xdf\x01 \x01(\x04R\x11reconcilingGroups\"k\n" +
 	"\vNewerActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\x04R\awritten\x12\x18\n" +

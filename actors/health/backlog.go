@@ -33,6 +33,7 @@ func backlogOf(table *messages.Table, masters map[uint64]Master) *messages.Backl
 		sum.RefusedKinds = union(sum.GetRefusedKinds(), b.GetRefusedKinds())
 		sum.TimeAhead = max(sum.GetTimeAhead(), b.GetTimeAhead())
 		sum.TopicLag = max(sum.GetTopicLag(), b.GetTopicLag())
+		sum.ReconcilingGroups += b.GetReconcilingGroups()
 		sum.FullTopics += b.GetFullTopics()
 		names := union(sum.GetFullTopicNames(), b.GetFullTopicNames())
 		sum.FullTopicNames = names[:min(len(names), protocol.FullTopicsNamed)]

@@ -16,7 +16,7 @@ import (
 func (c *ClusterStatus) alerts(views map[string]*apitypes.Status, lost []uint64) []apitypes.Alert {
 	alerts := append(c.blockedAlerts(), c.lockedAlerts(lost)...)
 	if c.health != nil && c.health.Backlog != nil {
-		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), topicAlerts(c.health.Backlog),
+		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), topicAlerts(c.health.Backlog), relationAlerts(c.health.Backlog),
 			refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
 	}
 	alerts = append(alerts, joinAlerts(c.Joining)...)
@@ -138,6 +138,19 @@ func topicAlerts(b *apitypes.Backlog) []apitypes.Alert {
 		Name: "topics_full", FailsCalls: true,
 		Message: topics + ": calls that publish there are refused until a subscriber catches up",
 		Fix:     "find the slow or failing subscribers with 'ringmaster topics NAME' and 'ringmaster failing'; fix or delete them",
+	}}
+}
+
+// relationAlerts reports that a recovery or a restore is not over for subscribers, watchers and members.
+func relationAlerts(b *apitypes.Backlog) []apitypes.Alert {
+	if b.ReconcilingGroups == 0 {
+		return nil
+	}
+	return []apitypes.Alert{{
+		Name: "relations_reconciling", Degrades: true,
+		Message: "the subscriptions, watches and members of " + english.Count(b.ReconcilingGroups, "group") +
+			" are being checked after a recovery or restore",
+		Fix: "wait; until then, a subscriber that its topic has lost misses new messages",
 	}}
 }
 

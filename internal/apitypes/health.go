@@ -171,6 +171,8 @@ type Backlog struct {
 	FullTopicNames []string `json:"full_topic_names,omitempty"`
 	// TopicLag is the most messages that a topic keeps for its subscribers.
 	TopicLag uint64 `json:"topic_lag,omitempty"`
+	// ReconcilingGroups still make both ends of their actors' relations agree, after a recovery or a restore.
+	ReconcilingGroups uint64 `json:"reconciling_groups,omitempty"`
 }
 
 // NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
@@ -192,6 +194,7 @@ func backlogOf(b *messages.Backlog) *Backlog {
 		OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
 		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6, LockedActors: b.GetLockedActors(),
 		FullTopics: b.GetFullTopics(), FullTopicNames: b.GetFullTopicNames(), TopicLag: b.GetTopicLag(),
+		ReconcilingGroups: b.GetReconcilingGroups(),
 	}
 	for _, n := range b.GetNewer() {
 		view.Newer = append(view.Newer,

@@ -84,6 +84,13 @@ func (rc *reconciler) ticked() {
 	}
 }
 
+// report counts a group that has relations, until each of its actors has had one attempt.
+func (rc *reconciler) report(b *messages.Backlog) {
+	if s := rc.sweep; s != nil && s.found > 0 && s.offset < rc.state.Count() {
+		b.ReconcilingGroups = 1
+	}
+}
+
 // wantedEpoch returns the table's epoch at the newest recovery or restore; 0 if the group needs no sweep.
 func (rc *reconciler) wantedEpoch() uint64 {
 	if rc.env.Group.First() == ring.SystemPartition || !rc.env.Writes(feature.Reconciliation) {

@@ -82,6 +82,7 @@ func (m *Master) backlog() *messages.Backlog {
 	}
 	m.transactions.report(b)
 	m.topicLags.report(b)
+	m.reconciler.report(b)
 	if proto.Size(b) == 0 {
 		return nil
 	}
