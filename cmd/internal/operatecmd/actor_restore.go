@@ -51,8 +51,8 @@ The command undoes the actors' archived transactions whole. If one has other
 actors too, it lists that and needs --split-transactions. To put back only
 what one method has damaged, use 'ringmaster actor undo'.
 
-An actor that exists keeps its subscriptions and watches, and the command names
-those that differ from the backup. A deleted actor gets those of the backup.
+An actor that exists keeps its subscriptions and watches, and the command
+names those that differ from the backup. A deleted actor gets the backup's.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run

@@ -50,8 +50,8 @@ a directory that a node has set aside, which gives no such guarantee.
 The default format has one line of JSON for each actor and bucket entry. CSV
 has only the states, and is safe to open in a spreadsheet. A FILE that ends in
 .csv or .csv.gz selects CSV, and .gz compresses. 'ringmaster import' reads all
-of them. Timers, tasks, undelivered sends, subscriptions to topics, watches and
-members are not exported.`,
+of them. Timers, tasks, undelivered sends, subscriptions to topics, watches
+and members are not exported.`,
 		Example: "  ringmaster export account\n  ringmaster export account " +
 			"accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar\n" +
 			"  ringmaster export account --backup s3://backups/shop --at 14:04",
