@@ -18,7 +18,7 @@ func TestEmbeddedNodeOutlastsItsStalledLogger(t *testing.T) {
 		c.Logger = slog.New(slog.NewTextHandler(log, nil))
 		c.Behaviors = []*actors.Behavior{actors.Define("diary",
 			actors.On(diaryWrite, func(tx *actors.Tx[diaryText], m diaryText) (diaryText, error) {
-				tx.Logger().Info(strings.Repeat("x", 1<<20))
+				tx.Logger().Info("a long line", "text", strings.Repeat("x", 1<<20))
 				return m, nil
 			}))}
 	})

@@ -50,9 +50,9 @@ func TestHandshakesAndCloseCodes(t *testing.T) {
 		conn, in := upgradeInLines(t, n.addr, "/v1/socket", "websocket")
 		ws.WriteFrame(conn, ws.MaskFrame(ws.NewTextFrame([]byte(`{"type":"hello"}`))))
 		ws.WriteFrame(conn, ws.MaskFrame(c.frame))
-		frame, err := ws.ReadFrame(in)
+		frame, err := ws.ReadFrame(in) //nolint:staticcheck // the peer is our own server
 		for err == nil && frame.Header.OpCode != ws.OpClose {
-			frame, err = ws.ReadFrame(in)
+			frame, err = ws.ReadFrame(in) //nolint:staticcheck // the peer is our own server
 		}
 		if got, _ := ws.ParseCloseFrameData(frame.Payload); got != c.want {
 			t.Errorf("%.20q: got %d, %v; want %d", c.frame.Payload, got, err, c.want)

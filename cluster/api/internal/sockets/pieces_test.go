@@ -20,7 +20,7 @@ func framesOf(t *testing.T, w *writer, messages ...string) (frames []ws.Frame) {
 	}
 	w.buffer.Flush()
 	for unmarked := 0; out.Len() > 0; {
-		f := ws.MustReadFrame(&out)
+		f := ws.MustReadFrame(&out) //nolint:staticcheck // the peer is our own server
 		if f.Header.OpCode == ws.OpPing {
 			unmarked = 0
 			first := w.progress.advance(f.Payload)
