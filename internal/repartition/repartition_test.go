@@ -356,7 +356,7 @@ func TestRowWithoutARuleIsAnError(t *testing.T) {
 func TestEveryFieldOfTheAppliedRowIsKnown(t *testing.T) {
 	const converted = "time turns last_work last_sends kinds events_cut_index last_atomic"
 	const notRestored = `index term voters learners voters_outgoing learners_next auto_leave generation events events_cut_number
-		peers restore table_epoch leaps measured others splits erasures feeds recovered_index eras`
+		peers restore table_epoch leaps measured others splits erasures feeds recovered_index eras reconciled`
 	fields := (&messages.AppliedRow{}).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
 		if name := string(fields.Get(i).Name()); !slices.Contains(strings.Fields(converted+" "+notRestored), name) {
