@@ -54,6 +54,9 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 		start, read := starts[recovered[ring.Partition(kind, key, p.Table.GetPartitionCount())]]
 		return start, read
 	})
+	if feature.Reconciliation.Finalized(p.Table) {
+		report.Transactions = turnview.WithoutTopics(report.Transactions)
+	}
 	if len(report.Transactions)+len(report.Incomplete) == 0 {
 		return nil
 	}

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // SplitReport lists the transactions that a recovery splits.
@@ -25,6 +28,23 @@ type SplitTransaction struct {
 	Lost []string `json:"lost"`
 	// Uncertain actors may still complete their parts, or have logs that are too short to tell.
 	Uncertain []string `json:"uncertain"`
+}
+
+// IsTopic reports whether an actor of a [SplitTransaction] is a topic.
+func IsTopic(actor string) bool { return strings.HasPrefix(actor, protocol.TopicKind+"/") }
+
+// WithoutTopics returns what remains split once the topics have followed their subscribers.
+func WithoutTopics(all []SplitTransaction) []SplitTransaction {
+	remaining := []SplitTransaction{}
+	for _, s := range all {
+		s.Kept = slices.DeleteFunc(slices.Clone(s.Kept), IsTopic)
+		s.Lost = slices.DeleteFunc(slices.Clone(s.Lost), IsTopic)
+		s.Uncertain = slices.DeleteFunc(slices.Clone(s.Uncertain), IsTopic)
+		if n := len(s.Kept) + len(s.Lost) + len(s.Uncertain); n > max(1, len(s.Kept), len(s.Lost)) {
+			remaining = append(remaining, s)
+		}
+	}
+	return remaining
 }
 
 // SplitFinder joins the parts of transactions from the logs of all groups.

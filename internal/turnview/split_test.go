@@ -57,3 +57,21 @@ func TestSplitFinder(t *testing.T) {
 		}
 	}
 }
+
+func TestTopicsSplitNoTransaction(t *testing.T) {
+	// The keys have the kept, the lost and the uncertain actors.
+	for split, want := range map[string]string{
+		"a|T|": "", "T|a|": "", "T||a": "", "a b|T|": "", "T|a b|": "",
+		"a T|b|": "[a] [b] []", "a|T|b": "[a] [] [b]", "T||a b": "[] [] [a b]", "a|b|": "[a] [b] []",
+	} {
+		lists := strings.Split(strings.ReplaceAll(split, "T", "ringmaster-topic/news"), "|")
+		given := SplitTransaction{Kept: strings.Fields(lists[0]), Lost: strings.Fields(lists[1]), Uncertain: strings.Fields(lists[2])}
+		got := ""
+		for _, s := range WithoutTopics([]SplitTransaction{given}) {
+			got = fmt.Sprint(s.Kept, s.Lost, s.Uncertain)
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", split, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -48,6 +49,13 @@ func splitTable(p *term.Page, list []turnview.SplitTransaction, all bool) {
 	}
 	p.Linef("Save this list: no command shows it after the recovery. To repair the actors, look up")
 	p.Linef("each transaction with 'ringmaster actor history KIND/KEY --diff' where it was kept.")
+	if slices.ContainsFunc(list, hasTopic) {
+		p.Linef("Topics have no history. They follow their subscribers after 'ringmaster upgrade finalize'.")
+	}
+}
+
+func hasTopic(t turnview.SplitTransaction) bool {
+	return slices.ContainsFunc(slices.Concat(t.Kept, t.Lost, t.Uncertain), turnview.IsTopic)
 }
 
 func actorsCell(names []string) string { return term.Printable(strings.Join(names, ", ")) }
