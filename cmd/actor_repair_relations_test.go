@@ -1,6 +1,7 @@
 package cmd_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ type cellText = *wrapperspb.StringValue
 
 var (
 	cellDo      = actors.NewCommand[cellText, cellText]("cell", "Do")
+	cellGood    = actors.NewCommand[cellText, cellText]("cell", "Good")
 	cellNoticed = actors.NewInternalCommand[*actors.Notice, cellText]("cell", "Noticed")
 	cellNews    = actors.NewTopic[cellText]("news")
 )
@@ -54,7 +56,7 @@ func openCells(t *testing.T) *cellCluster {
 		tx.State.Value += tx.From().Key + " " + n.GetCause() + ";"
 		return nil, nil
 	}
-	behavior := actors.Define("cell", actors.On(cellDo, obeyOrders), actors.On(cellNoticed, noticed))
+	behavior := actors.Define("cell", actors.On(cellDo, obeyOrders), actors.On(cellGood, obeyOrders), actors.On(cellNoticed, noticed))
 	c := &cellCluster{}
 	c.invoiceShop = openShop(t, 1, cluster.Config{Partitions: 2, SeparateLogs: true, Behaviors: []*actors.Behavior{behavior}})
 	return c
@@ -156,8 +158,9 @@ func TestRepairsNameTheRelationsThatTheyLeave(t *testing.T) {
 	c.do("worker", "note good")
 	c.do("boss", "note good;subscribe first")
 	since := c.archive()
-	c.do("boss", "note bad;unsubscribe first;subscribe second;watch worker")
-	c.expect(cellRepairs["undo"]+since+" --dry-run --quiet", 0, "^warning: these turns made 3 changes to subscriptions and watches")
+	c.do("boss", "note bad;unsubscribe first;subscribe second;watch worker;publish third")
+	c.expect(cellRepairs["undo"]+since+" --dry-run --quiet", 0, "^warning: these turns made 3 changes to subscriptions and watches",
+		"^  cell/boss unsubscribed from news/first$", "by these turns: the subscribers of news$")
 	c.expect(cellRepairs["restore"]+since+" --quiet", 0, "^  it no longer has its subscription to news/first$",
 		"^  it keeps its subscription to news/second.* its watch of cell/worker$", ": replaced 1, unchanged 1$",
 		"^warning: the subscriptions or watches of 1 actor may not fit")
@@ -166,4 +169,126 @@ func TestRepairsNameTheRelationsThatTheyLeave(t *testing.T) {
 	c.expect("export cell "+file, 0, "not exported: 1 topic subscription, 1 watched actor")
 	c.do("boss", "delete")
 	c.expect("import "+file, 0, "1 created", "start without timers, subscriptions")
+}
+
+func (c *cellCluster) awaitWatcher(key string) {
+	c.t.Helper()
+	c.await("a watcher of "+key, func() bool { return strings.Contains(c.expect("actor inspect cell/"+key, 0), "WATCHED BY") })
+}
+
+func TestRepairsDeleteWatchedActorsLast(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	eachCellRepair(t, func(c *cellCluster, repair, atomic string) {
+		c.do("top", "note good")
+		repair = strings.Replace(repair, "--at", "--delete-new --at", 1) + c.archive()
+		c.do("middle", "note bad"+atomic)
+		c.do("bottom", "note bad"+atomic)
+		c.do("middle", "watch bottom")
+		c.do("top", "note bad;watch middle")
+		c.awaitWatcher("middle")
+		c.awaitWatcher("bottom")
+		want := []string{
+			`(?s)replaced? cell/top.*deleted? cell/middle.*watchers get Gone.*deleted? cell/bottom`,
+			"^warning: this deletes 2 watched actors",
+		}
+		c.expect(repair+" --dry-run", 0, want...)
+		if atomic != "" {
+			c.runUntil(repair, "undid transaction", func(interrupt func()) { interrupt() })
+		}
+		c.expect(repair, 0, want...)
+		c.awaitNotes("top", "good;middle deleted;")
+		if out := c.expect("export cell", 0); strings.Contains(out, `"middle"`) || strings.Contains(out, `"bottom"`) {
+			c.t.Errorf("a new actor remains:\n%s", out)
+		}
+	})
+}
+
+func TestUndoKeepsLaterRelations(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	c := openCells(t)
+	c.do("old", "note good")
+	undo := cellRepairs["undo"] + c.archive()
+	c.do("joint", "note bad;atomic partner")
+	for key, orders := range map[string][]string{
+		"old": {"subscribe jobs"}, "reader": {"subscribe jobs"}, "joint": {"subscribe jobs"}, "boss": {"watch old"},
+		"left": {"subscribe jobs", "unsubscribe jobs"},
+	} {
+		c.do(key, "note bad")
+		for _, order := range orders {
+			if _, err := cellGood.Call(t.Context(), c.local.Nodes()[0].Client(), key, wrapperspb.String(order)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	c.expect(undo, 1, "^replaced cell/old", "^deleted cell/left", "^skipped cell/reader: changed again by Good",
+		"^skipped cell/boss: changed again by Good", "^skipped transaction .*cell/joint changed again by Good")
+	c.expect(undo+" --overwrite", 0, "^deleted cell/reader", "^deleted cell/boss", "^deleted cell/joint")
+}
+
+func TestResumedRepairStartsTheRemainingWatches(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	for name, repair := range cellRepairs {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := openCells(t)
+			c.do("worker", "note good")
+			c.do("boss", "note good;subscribe jobs;watch worker")
+			keys := []string{"boss", "worker"}
+			for i := range 130 { // more than a repair has in flight
+				keys = append(keys, fmt.Sprint("filler", i))
+				c.do(keys[len(keys)-1], "note good")
+			}
+			command := repair + c.archive()
+			for _, key := range keys {
+				c.do(key, "delete")
+			}
+			command = strings.Replace(command, "now", time.Now().UTC().Format(time.RFC3339Nano), 1)
+			_, out := c.runUntil(command, "created cell/boss", func(interrupt func()) { interrupt() })
+			created := fmt.Sprintf(": created %d\n", strings.Count(c.expect("export cell", 0), `"key"`))
+			for _, want := range []string{created, "cell/boss still lacks its watch of cell/worker: the repair is incomplete"} {
+				if !strings.Contains(out, want) {
+					t.Errorf("want %q in:\n%s", want, out)
+				}
+			}
+			c.do("boss", "subscribe other;unsubscribe jobs")
+			c.expect(command, 0, "it gets back its watch of cell/worker$", "it no longer has its subscription to news/jobs$")
+			c.awaitWatcher("worker")
+		})
+	}
+}
+
+func TestRestoresDoNotMergeRelations(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	c := openCells(t)
+	c.do("reader", "note one;subscribe first")
+	c.do("boss", "note good;watch reader")
+	c.awaitWatcher("reader")
+	first := c.archive()
+	c.do("reader", "note two;unsubscribe first;subscribe second")
+	second := time.Now().UTC().Format(time.RFC3339Nano)
+	const restore = "actor restore cell/reader --yes --at "
+	if out := c.expect(restore+first+" --dry-run", 0); strings.Contains(out, "watcher") {
+		t.Errorf("the watcher stays, but the restore reports it:\n%s", out)
+	}
+	c.do("reader", "delete")
+	c.expect(restore+second, 0, "it gets back its subscription to news/second$", "gets no watchers or members")
+	c.expect(restore+first, 0, "it no longer has its subscription to news/first$", "it keeps its subscription to news/second$")
+}
+
+func TestRestoreReportsARenamedCommand(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	c := openCells(t)
+	c.do("reader", "note good;subscribe jobs")
+	file := filepath.Join(t.TempDir(), "cells.tar")
+	c.expect("backup create "+file, 0)
+	behavior := actors.Define("cell", actors.On(cellGood, obeyOrders))
+	renamed := openShop(t, 1, cluster.Config{Partitions: 2, Behaviors: []*actors.Behavior{behavior}})
+	const problem = "cannot restore its subscription to news/jobs: .*has no handler for cell.Do"
+	renamed.expect("actor restore cell --dry-run --from "+file, 0, problem)
+	renamed.expect("actor restore cell --yes --from "+file, 1, problem, "1 of the subscriptions and watches could not be restored")
 }

@@ -53,19 +53,37 @@ func memberChange(w *messages.BucketWrite) string {
 	return name + " is connected"
 }
 
-// RelationChanges describes the subscriptions and watches that a turn has begun or ended.
-func RelationChanges(t *messages.Turn) (list []string) {
+// RelationWrites returns the writes with which a turn has begun or ended subscriptions and watches.
+func RelationWrites(t *messages.Turn) (list []*messages.BucketWrite) {
 	from := t.GetCause().GetDelivery()
 	for _, w := range t.GetBuckets() {
-		key := string(w.GetKey())
-		switch ofMessage := from.GetFromKind() == protocol.TopicKind && from.GetFromKey() == key; {
+		var onlyProgress bool
+		switch w.GetBucket() {
+		case protocol.TopicsBucket: // a message moves the subscriber's position
+			onlyProgress = from.GetFromKind() == protocol.TopicKind && from.GetFromKey() == string(w.GetKey())
+		case protocol.WatchedBucket:
+			onlyProgress = isByNotice(w)
+		default:
+			continue
+		}
+		if w.GetDeleted() || !onlyProgress {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// RelationChanges describes the results of [RelationWrites].
+func RelationChanges(t *messages.Turn) (list []string) {
+	for _, w := range RelationWrites(t) {
+		switch key := string(w.GetKey()); {
 		case w.GetBucket() == protocol.TopicsBucket && w.GetDeleted():
 			list = append(list, "unsubscribed from "+key)
-		case w.GetBucket() == protocol.TopicsBucket && !ofMessage: // a message only moves the subscriber's position
+		case w.GetBucket() == protocol.TopicsBucket:
 			list = append(list, "subscribed to "+key)
-		case w.GetBucket() == protocol.WatchedBucket && w.GetDeleted():
+		case w.GetDeleted():
 			list = append(list, "stopped watching "+key)
-		case w.GetBucket() == protocol.WatchedBucket && !isByNotice(w):
+		default:
 			list = append(list, "started watching "+key)
 		}
 	}

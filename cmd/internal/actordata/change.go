@@ -98,22 +98,33 @@ func (t *Types) StateJSON(state []byte) []byte {
 // ChangeReader reads the selected turns of some actors again, so that a [Damage] need not keep them in memory.
 type ChangeReader struct {
 	selects func(Turn) bool
+	turns   iter.Seq2[actorTurn, error]
 	next    func() (actorTurn, error, bool)
-	// Close ends the reading.
-	Close func()
+	stop    func()
+	// visited is the key of the last visit.
+	visited string
 	// ahead is the first turn that was not used yet, or the zero value.
 	ahead actorTurn
 }
 
 // NewChangeReader takes the arguments of [FindDamage].
 func NewChangeReader(base *KindCopy, turns *TurnSorter, selects func(Turn) bool) *ChangeReader {
-	r := &ChangeReader{selects: selects}
-	r.next, r.Close = iter.Pull2(withActors(base, turns))
+	r := &ChangeReader{selects: selects, turns: withActors(base, turns)}
+	r.next, r.stop = iter.Pull2(r.turns)
 	return r
 }
 
-// Visit visits the turns that caused a damage. The calls must come in the order of the actors' keys.
+// Close ends the reading.
+func (r *ChangeReader) Close() { r.stop() }
+
+// Visit visits the turns that caused a damage. A call that is out of the order of the actors' keys reads from the start again.
 func (r *ChangeReader) Visit(d *Damage, visit func(Turn, Change) error) error {
+	if d.Before.Key < r.visited {
+		r.stop()
+		r.next, r.stop = iter.Pull2(r.turns)
+		r.ahead = actorTurn{}
+	}
+	r.visited = d.Before.Key
 	for position := 0; ; r.ahead = (actorTurn{}) {
 		if r.ahead.actor == nil {
 			t, err, more := r.next()

@@ -17,6 +17,11 @@ import (
 // Relation is an actor's subscription to a topic, or its watch of another actor.
 type Relation struct{ bucket, key string }
 
+// RelationOf returns the relation that a write begins or ends. It shares no text with the write.
+func RelationOf(w *messages.BucketWrite) Relation {
+	return Relation{strings.Clone(w.GetBucket()), string(w.GetKey())}
+}
+
 // Watched returns the actor of a watch; false for a subscription.
 func (r Relation) Watched() (actors.ActorID, bool) {
 	kind, key, _ := strings.Cut(r.key, "/")
@@ -116,9 +121,6 @@ func ReadRelations(ctx context.Context, c actors.Client, id actors.ActorID) (Rel
 
 // Relate makes an actor subscribe or watch with one of its commands.
 func Relate(ctx context.Context, c actors.Client, id actors.ActorID, r Relation, command string, o Options) error {
-	if o.DryRun {
-		return nil
-	}
 	step := &messages.PutStep{Relate: &messages.OwnRelation{Bucket: r.bucket, Key: r.key, Method: command}}
 	_, err := sendAboutRelations(ctx, c, id, step, o)
 	return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -15,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -77,9 +79,14 @@ type repair struct {
 	// putBack, if not nil, collects the actors that the repair changes.
 	putBack map[actors.ActorID]bool
 	revived revivals
-	// postponed and mismatches sum up the results.
+	// served is what a node says about its kinds. Only a dry run asks.
+	served func() (apitypes.KindsView, error)
+	// The remaining fields sum up the results.
+	held       []*heldDeletion
 	postponed  []postponedWatch
-	mismatches int
+	mismatches map[actors.ActorID]bool
+	// unrestored counts relations, and watchedDeletions actors.
+	unrestored, watchedDeletions int
 }
 
 // tally counts the results by their action.
@@ -88,7 +95,10 @@ type tally [len(actionNames)]int
 // repairJob is the work for one actor, which keeps that many bytes in memory.
 type repairJob struct {
 	bytes int
-	run   func() repaired
+	run   func(context.Context) repaired
+	actor actors.ActorID
+	// deletes is set if the job may delete its actor.
+	deletes bool
 }
 
 // repaired is the result for one actor. An unchanged actor without a detail is not printed.
@@ -103,6 +113,12 @@ type repaired struct {
 	postponed  []postponedWatch
 	// mismatch is set if the actor's relations differ from those of its earlier data.
 	mismatch bool
+	// unrestored counts the relations that the actor can't get back.
+	unrestored int
+	// held is set, instead of all other fields, if the job must run later.
+	held *heldDeletion
+	// watched is set if the actor had watchers before its deletion.
+	watched bool
 }
 
 // repairedBy describes the result of a write.
@@ -122,13 +138,23 @@ func (p *repair) run(ctx context.Context, source string, work func() error) erro
 	if p.undo != "" && !p.options.DryRun {
 		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
 	}
+	p.mismatches = map[actors.ActorID]bool{}
+	p.served = sync.OnceValues(func() (apitypes.KindsView, error) { return nodeapi.Get[apitypes.KindsView](ctx, p.nodes, "/v1/kinds") })
 	err := p.finishRelations(ctx, work())
+	p.warnOfNotices()
 	return errors.Join(err, p.printSummary(source, err))
 }
 
-// runJobs runs several jobs at a time, and prints their results in order. After an error that is not an actor's own,
+// interruptGrace is how long the jobs in flight continue after an interrupt. A canceled write may take effect without being reported.
+const interruptGrace = 5 * time.Second
+
+// runInOrder runs several jobs at a time, and prints their results in order. After an error that is not an actor's own,
 // it only waits for the jobs in flight.
-func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
+func (p *repair) runInOrder(ctx context.Context, jobs iter.Seq2[repairJob, error]) (err error) {
+	inFlight, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, cancel) })
+	defer stop()
 	defer p.progress.Clear()
 	type started struct {
 		bytes int
@@ -145,14 +171,14 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 		for len(running) >= repairsMax || size > repairBytesMax {
 			finishOldest()
 		}
-		err = cmp.Or(err, listErr)
+		err = cmp.Or(err, listErr, ctx.Err())
 		if err != nil {
 			break
 		}
 		done := make(chan repaired, 1)
 		running = append(running, started{job.bytes, done})
 		size += job.bytes
-		go func() { done <- job.run() }()
+		go func() { done <- p.runOrHold(inFlight, job) }()
 	}
 	for len(running) > 0 {
 		finishOldest()
@@ -162,6 +188,10 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 
 // record counts and prints a result. It returns the errors that would repeat for other actors.
 func (p *repair) record(r repaired) error {
+	if r.held != nil {
+		p.held = append(p.held, r.held)
+		return nil
+	}
 	id := actors.ActorID{Kind: cmp.Or(r.kind, p.id.Kind), Key: r.key}
 	if r.err != nil {
 		if endsRepair(r.err) {
@@ -173,7 +203,12 @@ func (p *repair) record(r repaired) error {
 	p.counts[r.action]++
 	p.postponed = append(p.postponed, r.postponed...)
 	if r.mismatch {
-		p.mismatches++
+		p.mismatches[id] = true
+	}
+	p.unrestored += r.unrestored
+	if r.watched && r.action == deleted {
+		p.watchedDeletions++
+		r.addLine("its remaining watchers get Gone, and may start it again")
 	}
 	if p.putBack != nil && (r.action == replaced || r.action == created || r.action == deleted) {
 		p.putBack[id] = true

@@ -3,18 +3,14 @@ package operatecmd
 import (
 	"context"
 	"fmt"
-	"time"
-
-	"google.golang.org/protobuf/proto"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/pointintime"
-	"github.com/ringmaster/ringmaster/internal/protocol"
-	"github.com/ringmaster/ringmaster/internal/turnview"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // An actor that exists keeps its subscriptions and watches, like its timers, and the repair names those that may not fit its
@@ -30,26 +26,6 @@ type formerRelations struct {
 	known actordata.Relations
 	// complete is set if the actor had no others.
 	complete bool
-}
-
-// revivals has the actors that an earlier repair has brought back, and that have not changed their relations since. That repair may
-// have been interrupted before it gave them all.
-type revivals map[actors.ActorID]bool
-
-// add takes an actor's next turn, unless that precedes a time.
-func (all revivals) add(t pointintime.Turn, since time.Time) {
-	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
-	switch {
-	case t.Time.Before(since):
-	case t.GetState().GetDeleted():
-		delete(all, id)
-	case protocol.RepairOf(t.Turn) != "":
-		if result := (&messages.PutResult{}); proto.Unmarshal(t.GetReply(), result) == nil && result.GetCreated() {
-			all[t.Part().Actor] = true
-		}
-	case all[id] && len(turnview.RelationChanges(t.Turn)) > 0:
-		delete(all, id)
-	}
 }
 
 // postponedWatch waits for the end of the repair, which may bring the watched actor back too.
@@ -68,7 +44,7 @@ func (p *repair) withRelations(ctx context.Context, done repaired, former former
 		return done
 	}
 	if done.action == created {
-		p.relateAgain(ctx, &done, former, nil)
+		p.relateAgain(ctx, &done, former, former.known.Without(nil))
 		return done
 	}
 	current, err := actordata.ReadRelations(ctx, p.cluster, former.actor)
@@ -77,9 +53,9 @@ func (p *repair) withRelations(ctx context.Context, done repaired, former former
 		done.addMismatch("cannot check its subscriptions and watches: " + err.Error())
 	case err != nil: // the cluster may be too old to have any
 	default:
-		if p.revived[former.actor] {
-			p.relateAgain(ctx, &done, former, current)
-		} else if lost := former.known.Without(current); len(lost) > 0 {
+		owed, lost := p.revived.divide(former, former.known.Without(current))
+		p.relateAgain(ctx, &done, former, owed)
+		if len(lost) > 0 {
 			done.addMismatch("it no longer has " + relationsText(lost))
 		}
 		if later := current.Without(former.known); former.complete && len(later) > 0 {
@@ -89,21 +65,27 @@ func (p *repair) withRelations(ctx context.Context, done repaired, former former
 	return done
 }
 
-// relateAgain gives an actor the former relations that it lacks.
-func (p *repair) relateAgain(ctx context.Context, done *repaired, former formerRelations, current actordata.Relations) {
-	ctx = context.WithoutCancel(ctx) // without an archive, the next run can't tell that the actor was deleted
-	var back []actordata.Relation
+// relateAgain gives an actor some of its former relations.
+func (p *repair) relateAgain(ctx context.Context, done *repaired, former formerRelations, missing []actordata.Relation) {
+	if !p.options.DryRun {
+		ctx = context.WithoutCancel(ctx) // without an archive, the next run can't tell that the actor was deleted
+	}
+	var back, later []actordata.Relation
 	var err error
-	for _, r := range former.known.Without(current) {
+	for _, r := range missing {
 		switch {
 		case endsRepair(err): // each further request would take its whole timeout
+		case p.options.DryRun:
+			err = p.checkRelate(ctx, former.actor, former.known[r])
 		case p.watchesMissingActor(ctx, r):
 			done.postponed = append(done.postponed, postponedWatch{former.actor, r, former.known[r]})
-			err = nil
+			later = append(later, r)
+			continue
 		default:
 			err = actordata.Relate(ctx, p.cluster, former.actor, r, former.known[r], p.options)
 		}
 		if err != nil {
+			done.unrestored++
 			done.addMismatch(fmt.Sprintf("cannot restore its %s: %v", r, err))
 		} else {
 			back = append(back, r)
@@ -112,11 +94,30 @@ func (p *repair) relateAgain(ctx context.Context, done *repaired, former formerR
 	if len(back) > 0 {
 		done.addLine("it gets back " + relationsText(back))
 	}
+	if len(later) > 0 {
+		done.addLine("once the repair is complete, it gets back " + relationsText(later))
+	}
+}
+
+// checkRelate returns the reason why an actor could not subscribe or watch with a command, or nil.
+func (p *repair) checkRelate(ctx context.Context, id actors.ActorID, command string) error {
+	// A listing needs the same version and the same rights.
+	if _, err := actordata.ReadRelations(ctx, p.cluster, id); err != nil {
+		return err
+	}
+	served, err := p.served()
+	isCommand := func(m apitypes.MethodView) bool { return m.Name == command && !m.Query }
+	for _, k := range served.Kinds {
+		if k.Kind == id.Kind && !slices.ContainsFunc(k.Methods, isCommand) {
+			return &actors.Error{Code: actors.CodeFailed, Message: "the behavior has no handler for " + id.Kind + "." + command}
+		}
+	}
+	return err
 }
 
 func (p *repair) watchesMissingActor(ctx context.Context, r actordata.Relation) bool {
 	watched, isWatch := r.Watched()
-	if !isWatch || p.options.DryRun || p.types[watched.Kind] == nil {
+	if !isWatch || p.types[watched.Kind] == nil {
 		return false
 	}
 	_, err := p.cluster.ReadActor(ctx, watched)
@@ -127,22 +128,41 @@ func (p *repair) watchesMissingActor(ctx context.Context, r actordata.Relation) 
 // actors are gone, so it names them instead. It returns the error that has ended the repair, or nil.
 func (p *repair) finishRelations(ctx context.Context, ended error) error {
 	for _, w := range p.postponed {
-		err := ended
-		if err == nil {
-			err = actordata.Relate(ctx, p.cluster, w.watcher, w.relation, w.command, p.options)
+		if ended != nil {
+			p.warnOfWatch(w, "the repair is incomplete")
+			continue
+		}
+		err := actordata.Relate(ctx, p.cluster, w.watcher, w.relation, w.command, p.options)
+		if err != nil {
+			p.warnOfWatch(w, err.Error())
 		}
 		if endsRepair(err) {
 			ended = err
 		}
-		if err != nil {
-			fmt.Fprintln(p.env.Err, term.Printable(fmt.Sprintf("warning: %s did not get back its %s: %v", w.watcher, w.relation, err)))
-		}
 	}
-	if p.mismatches > 0 {
-		fmt.Fprintf(p.env.Err, "warning: the subscriptions or watches of %s may not fit the earlier data; "+
-			"correct them with your own commands\n", term.Quantity(p.mismatches, "actor"))
+	if len(p.mismatches) > 0 {
+		advice := "correct them with your own commands"
+		if ended != nil {
+			advice = "continue the repair, which restores or names them"
+		}
+		fmt.Fprintf(p.env.Err, "warning: the subscriptions or watches of %s may not fit the earlier data; %s\n",
+			term.Quantity(len(p.mismatches), "actor"), advice)
 	}
 	return ended
+}
+
+func (p *repair) warnOfWatch(w postponedWatch, why string) {
+	p.unrestored++
+	p.mismatches[w.watcher] = true
+	fmt.Fprintln(p.env.Err, term.Printable(fmt.Sprintf("warning: %s still lacks its %s: %s", w.watcher, w.relation, why)))
+}
+
+// relationsFailure returns the error for the relations that the repair has failed to start, or nil.
+func (p *repair) relationsFailure() error {
+	if p.unrestored == 0 || p.options.DryRun {
+		return nil
+	}
+	return exit.Errorf(exit.Failed, "the data is back, but %d of the subscriptions and watches could not be restored", p.unrestored)
 }
 
 func (r *repaired) addMismatch(text string) {

@@ -181,7 +181,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		if whole := guard.whole; whole != nil {
 			return whole.run(ctx, r, p, r.merge(data, whole.keys))
 		}
-		return p.runJobs(r.jobs(ctx, p, data))
+		return p.runJobs(ctx, r.jobs(ctx, p, data))
 	})
 	if err == nil {
 		err = guard.after(ctx)
@@ -193,7 +193,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		known := cmp.Or(r.archiveEnd, time.Unix(0, m.GetTime()))
 		p.warnOfErasures(ctx, known, "check the actors above against your own list, and erase those again")
 	}
-	return cmp.Or(err, r.advise(p, data.Totals()))
+	return cmp.Or(err, r.advise(p, data.Totals()), p.relationsFailure())
 }
 
 // open opens the backup, or the one that --at makes.
@@ -268,8 +268,8 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 	}
 	return func(yield func(repairJob, error) bool) {
 		for a, err := range r.merge(data, listed) {
-			write := func() repaired { return p.withRelations(ctx, r.overwrite(ctx, p, a), savedRelations(a)) }
-			if !yield(repairJob{len(a.State), func() repaired { return r.one(a, write) }}, err) {
+			write := func(ctx context.Context) repaired { return r.overwrite(ctx, p, a) }
+			if !yield(r.job(p, a, write), err) {
 				return
 			}
 		}
@@ -306,6 +306,14 @@ func (r *actorRestore) merge(data *actordata.KindCopy, keys iter.Seq2[string, er
 			saved, savedErr, more = next()
 		}
 	}
+}
+
+// job returns the job that restores an actor, whose data it stores with write.
+func (r *actorRestore) job(p *repair, a actordata.CopiedActor, write func(context.Context) repaired) repairJob {
+	run := func(ctx context.Context) repaired {
+		return r.one(a, func() repaired { return p.withRelations(ctx, write(ctx), savedRelations(a)) })
+	}
+	return repairJob{bytes: len(a.State), run: run, actor: a.ID(), deletes: a.Buckets == nil && r.deleteNew}
 }
 
 // one restores an actor with write, unless it must stay as it is.
@@ -380,6 +388,10 @@ func (r *actorRestore) deleteNewActor(ctx context.Context, p *repair, a actordat
 
 // advise says what is left to do, and returns the command's error.
 func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
+	if p.counts[created] > 0 && source.Watchers+source.Members > 0 {
+		r.env.Say("a created actor gets no watchers or members from the backup; they must watch and join again")
+	}
+	source.Watchers, source.Members = 0, 0 // the other actors keep theirs
 	if work := workText(source, 0, 0); work != "" {
 		r.env.Say("not restored from the backup: %s", work)
 	}

@@ -67,14 +67,15 @@ func (w *wholeRestore) run(ctx context.Context, r *actorRestore, p *repair, save
 	}
 	lookup := w.newest.Lookup()
 	defer lookup.Close()
-	return p.runJobs(func(yield func(repairJob, error) bool) {
+	return p.runJobs(ctx, func(yield func(repairJob, error) bool) {
 		for a, err := range saved {
 			var newest *actordata.Snapshot
 			if err == nil {
 				newest, err = lookup.Find(a.Key)
 			}
-			write := func() repaired { return p.withRelations(ctx, w.write(ctx, p, newest, a.Snapshot()), savedRelations(a)) }
-			if !yield(repairJob{len(a.State) + newest.MemoryBytes(), func() repaired { return r.one(a, write) }}, err) {
+			job := r.job(p, a, func(ctx context.Context) repaired { return w.write(ctx, p, newest, a.Snapshot()) })
+			job.bytes += newest.MemoryBytes()
+			if !yield(job, err) {
 				return
 			}
 		}

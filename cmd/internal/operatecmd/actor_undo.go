@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // actorUndo is the command 'actor undo'.
@@ -162,28 +163,30 @@ func (u *actorUndo) run(ctx context.Context) error {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}
 	u.warnOfSends(found)
-	if found.relations > 0 {
-		fmt.Fprintf(u.env.Err, "warning: these turns made %s to subscriptions and watches; the actors that remain keep those\n",
-			english.Count(found.relations, "change"))
-	}
+	found.relations.warn(u.env)
 	err = p.run(ctx, u.turns.text(found.end), func() error {
 		if err := u.undoSteps(ctx, p, found.plan); err != nil {
 			return err
 		}
 		changes := actordata.NewChangeReader(found.base, found.turns, u.turns.selectsSorted)
 		defer changes.Close()
-		err := p.runJobs(u.jobs(ctx, p, found, changes))
+		err := p.runJobs(ctx, u.jobs(ctx, p, found, changes))
 		return cmp.Or(err, found.splits.report(p))
 	})
 	if p.counts[created] > 0 || (u.turns.overwrite && p.counts[replaced] > 0) {
 		p.warnOfErasures(ctx, found.end, "run the same command again, which names the erased ones")
 	}
-	return cmp.Or(err, u.advise(p, found), found.ofRelease.incomplete())
+	return cmp.Or(err, u.advise(p, found), found.ofRelease.incomplete(), p.relationsFailure())
 }
 
-// jobs has a job for each actor that the plan lacks.
+// jobs has a job for each actor that the plan lacks, or has left to delete.
 func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns, reader *actordata.ChangeReader) iter.Seq2[repairJob, error] {
 	return func(yield func(repairJob, error) bool) {
+		for _, id := range found.plan.sortedActors() {
+			if u.awaitsDeletion(id, found.plan.members[id]) && !yield(u.deletionJob(ctx, p, found.plan, id), nil) {
+				return
+			}
+		}
 		for d, err := range u.turns.damage(found) {
 			if err == nil && found.plan.members[d.Before.ID()] != nil {
 				continue
@@ -191,7 +194,9 @@ func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns, r
 			var job repairJob
 			if err == nil {
 				job.bytes = d.Before.MemoryBytes() + d.After.MemoryBytes() + d.Newest.MemoryBytes()
-				job.run = func() repaired {
+				job.actor = d.Before.ID()
+				job.deletes = !d.Before.Exists
+				job.run = func(ctx context.Context) repaired {
 					done := u.one(ctx, p, d)
 					if d.Before.Exists {
 						done = p.withRelations(ctx, done, formerRelations{actor: d.Before.ID(), known: d.Ended})
@@ -228,6 +233,9 @@ func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) rep
 		return repaired{key: key, action: unchanged, detail: "repair " + d.RepairedBy + " has put it back"}
 	case d.Later.Turn != nil:
 		return u.changedAgain(ctx, p, d, d.Later)
+	}
+	if later, found := u.turns.related.first(d.Before.ID()); found && !d.Before.Exists {
+		return u.changedAgain(ctx, p, d, actordata.Turn{Turn: &messages.Turn{Method: later.Method}, Time: later.Time})
 	}
 	result, err := actordata.Patch(ctx, p.cluster, d.After, d.Before, p.options)
 	switch {
@@ -276,13 +284,15 @@ func (u *actorUndo) changedAgain(ctx context.Context, p *repair, d *actordata.Da
 	return done
 }
 
+const notBeforeText = "it did not exist before"
+
 func describeUndo(ctx context.Context, p *repair, d *actordata.Damage, result actordata.Result, err error) repaired {
 	done := repairedBy(d.Before.Key, result, err)
 	switch done.action {
 	case unchanged:
 		done.detail = "it has its earlier data"
 	case deleted:
-		done.detail = "it did not exist before"
+		done.detail = notBeforeText
 	case created:
 		done.detail += "; it gets no timers, watchers or members back"
 	default:

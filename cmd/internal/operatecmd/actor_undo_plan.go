@@ -33,6 +33,8 @@ type undoPlan struct {
 	steps []*undoStep
 	// bases have the bucket entries of the actors' histories.
 	bases []*actordata.KindCopy
+	// related is for the members. Unlike that of the selection, it knows which transactions are selected.
+	related laterRelations
 }
 
 // plannedActor is an actor with its changes from the start of the period on.
@@ -46,8 +48,10 @@ type plannedActor struct {
 	erasure *change
 	// first and last are the changes that this repair has undone first and last, or nil.
 	first, last *change
-	// existed says whether the actor exists before this run's steps, exists after those so far, and survives after the repair.
+	// existed says whether the actor exists before this run's steps, exists after those so far, and survives after all of them.
 	existed, exists, survives bool
+	// deletedLast is set if the actor survives the steps only because it has watchers.
+	deletedLast bool
 }
 
 // change is a turn that changed an actor.
@@ -77,7 +81,10 @@ type undoStep struct {
 }
 
 func newUndoPlan(s *turnSelection) *undoPlan {
-	return &undoPlan{selection: s, members: map[actors.ActorID]*plannedActor{}, selected: map[pointintime.TransactionID]bool{}}
+	return &undoPlan{
+		selection: s, members: map[actors.ActorID]*plannedActor{}, selected: map[pointintime.TransactionID]bool{},
+		related: laterRelations{},
+	}
 }
 
 func (plan *undoPlan) close() {
@@ -195,6 +202,9 @@ func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (pre
 		joined(t.Turn)
 	}
 	a := plan.members[part.Actor]
+	if a != nil {
+		plan.related.add(t.Turn, part, inSelected || s.selects(part))
+	}
 	if a == nil || !part.Changed {
 		return false
 	}
@@ -270,6 +280,9 @@ func (plan *undoPlan) ownObstacle(step *undoStep) string {
 			return "--except names " + term.Printable(c.Actor.String())
 		case c.erased():
 			return term.Printable(c.Actor.String()) + " was erased at " + clockText(c.actor.erasure.Time)
+		}
+		if later, found := plan.related.first(c.Actor); found && !plan.selection.overwrite && c.undoDeletes() {
+			return (&change{Part: later}).staysText()
 		}
 	}
 	inStep := func(id actors.ActorID) bool {

@@ -14,6 +14,7 @@ import (
 
 // run undoes the selected steps, and prints each transaction and each skipped turn.
 func (plan *undoPlan) run(ctx context.Context, p *repair) error {
+	plan.holdDeletions(ctx, p)
 	for _, step := range plan.steps {
 		if plan.check(step) == "" {
 			if err := plan.undoStep(ctx, p, step); err != nil {
@@ -30,13 +31,16 @@ func (plan *undoPlan) run(ctx context.Context, p *repair) error {
 	return nil
 }
 
-// undoSteps carries out a plan, and then prints each of its actors.
+// undoSteps carries out a plan, and then prints each of its actors that is finished.
 func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) error {
 	if err := plan.run(ctx, p); err != nil {
 		return err
 	}
 	for _, id := range plan.sortedActors() {
 		a := plan.members[id]
+		if u.awaitsDeletion(id, a) {
+			continue
+		}
 		former := formerRelations{actor: id, known: a.endedRelations()}
 		result := p.withRelations(ctx, u.describePlanned(ctx, p, id, a), former)
 		result.kind, result.key = id.Kind, id.Key
@@ -162,6 +166,9 @@ func (u *actorUndo) describePlanned(ctx context.Context, p *repair, id actors.Ac
 		return repaired{action: unchanged, detail: "an earlier repair has put it back"}
 	}
 	d := &actordata.Damage{Newest: emptyIfAbsent(a.history.After(a.first.position), a.existed), Before: a.last.afterUndo()}
+	if u.awaitsDeletion(id, a) {
+		d.Before.Exists = false
+	}
 	result, err := actordata.Difference(d.Newest, d.Before)
 	done := describeUndo(ctx, p, d, result, err)
 	if overwritten > 0 {

@@ -37,6 +37,7 @@ type turnSelection struct {
 	since, until cli.TimeFlag
 	repair       string
 	byRelease    releaseFilter
+	related      laterRelations
 }
 
 func (s *turnSelection) addFlags(c *cobra.Command) {
@@ -57,6 +58,7 @@ func (s *turnSelection) addFlags(c *cobra.Command) {
 
 // check reads the argument, and rejects flags that select nothing.
 func (s *turnSelection) check(arg string) (err error) {
+	s.related = laterRelations{}
 	err = s.parse(arg)
 	if err == nil {
 		err = s.byRelease.prepare(s.env, s.id.Kind)
@@ -147,8 +149,9 @@ type selectedTurns struct {
 	// changed has the methods whose turns changed an actor, with true if one of these turns is selected.
 	changed map[string]bool
 	// These count the other effects of the selected turns.
-	sends, tasks, cancellations, events, timers, relations int
-	ofRelease                                              releaseCounts
+	sends, tasks, cancellations, events, timers int
+	relations                                   relationChanges
+	ofRelease                                   releaseCounts
 	// receivers has the kinds and methods of the sends.
 	receivers map[string]bool
 	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
@@ -321,6 +324,7 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 	s.see(part.Actor)
 	s.revived.add(t, s.since.Time)
 	selected := s.selects(part)
+	s.related.add(t.Turn, part, selected)
 	if selected {
 		f.countEffects(t.Turn)
 	}
@@ -357,7 +361,7 @@ func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transa
 }
 
 func (f *selectedTurns) countEffects(t *messages.Turn) {
-	f.relations += len(turnview.RelationChanges(t))
+	f.relations.add(t)
 	f.tasks += len(t.GetWorks())
 	f.cancellations += len(t.GetCanceledTasks()) + len(t.GetStoppedTasks())
 	f.events += len(t.GetEvents())
@@ -366,7 +370,12 @@ func (f *selectedTurns) countEffects(t *messages.Turn) {
 			continue
 		}
 		f.sends++
-		f.receivers[send.GetKind()+" "+send.GetMethod()] = true
+		receiver := send.GetKind() + " " + send.GetMethod()
+		if send.GetKind() == protocol.TopicKind {
+			name, _, _ := strings.Cut(send.GetKey(), "/") // without its key, like a kind
+			receiver = "the subscribers of " + name
+		}
+		f.receivers[receiver] = true
 	}
 	for _, c := range t.GetTimers() {
 		if !protocol.IsRuntimeTimer(c) {
