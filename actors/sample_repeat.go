@@ -34,7 +34,7 @@ func (b *Behavior) Repeat(
 	a.Among(among, true)
 	a.Elsewhere(func(kind string) bool { return usesKind(s, kind) })
 	a.SetHost(&library.Host{
-		Repeats: true, KeepsRelations: !s.GetResult().GetDeleted(),
+		Repeats: true, KeepsRelations: !s.GetResult().GetDeleted(), IgnoresWatchers: !reportsFailing(s),
 		Logger: logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes()),
 	})
 	effects, err := a.commandOrQuery(b.inputOf(s))
@@ -87,6 +87,13 @@ func (b *Behavior) loadSample(s *messages.TurnSample, store Buckets) (before *Ac
 		return nil, nil, err
 	}
 	return before, left.last, nil
+}
+
+// reportsFailing reports whether a sampled turn told its actor's watchers of a failure.
+func reportsFailing(s *messages.TurnSample) bool {
+	return slices.ContainsFunc(s.GetResult().GetTimers(), func(c *messages.TimerChange) bool {
+		return c.GetName() == protocol.FailingTimer
+	})
 }
 
 // usesKind reports whether a sampled turn reached a kind, which another program may serve.

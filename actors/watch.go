@@ -204,6 +204,9 @@ func (t *turn) failureOf(state proto.Message) *Notice {
 
 // reportFailingState tells the watchers of such a state, unless they know the actor as failing.
 func (t *turn) reportFailingState(state proto.Message) {
+	if h := t.activation.host; h != nil && h.IgnoresWatchers {
+		return
+	}
 	n := t.failureOf(state)
 	if n != nil && !t.pending().deleted && t.activation.timers[protocol.FailingTimer] == nil && t.counts().GetWatchers() > 0 {
 		t.announce(n)

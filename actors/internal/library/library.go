@@ -98,6 +98,8 @@ type Host struct {
 	Repeats bool
 	// KeepsRelations is set if a deletion ends no relations. The sample of a turn that kept its actor lacks them.
 	KeepsRelations bool
+	// IgnoresWatchers is set if a failing state causes no notice. The sample of a turn that sent none lacks the watchers.
+	IgnoresWatchers bool
 	// Logger receives what handlers log; nil: nothing is logged.
 	Logger *slog.Logger
 	// Warnings limits [Warnings.Warn]; nil: there is no limit.
