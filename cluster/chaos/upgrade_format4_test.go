@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -114,6 +115,12 @@ func (u *format4) finishMap(id string) {
 // handOverTransaction kills all nodes while a turn is prepared. Another program must commit it, without a retry by the caller.
 func (u *format4) handOverTransaction(key, program string) {
 	u.t.Helper()
+	// From level 5 on, a transaction within one group prepares no turn.
+	groups := u.groupsByPartition()
+	groupOf := func(key string) uint64 { return groups[ring.Partition("pair", key, upgradePartitions)] }
+	for groupOf(key) == groupOf(key+"-next") {
+		key += "0"
+	}
 	var caller sync.WaitGroup
 	u.stall(key, func(gate string) {
 		caller.Go(func() { // the kill ends the call

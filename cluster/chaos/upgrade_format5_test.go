@@ -36,7 +36,7 @@ func upgradeFormat5(t *testing.T, release testkit.Release, level uint32) {
 	u := &format5{operating: startOperating(t, cfg), members: map[string]*member.Member{}}
 	u.level = level
 	u.startArchive()
-	u.run("backup", "keygen", "key")
+	testkit.Execute(t, u.dir, older, "backup", "keygen", "key")
 	for _, key := range []string{"mixed", "upgraded", "finalized"} {
 		u.begin(key)
 	}

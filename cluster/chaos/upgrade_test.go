@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -333,15 +334,19 @@ func (u *upgrading) finalize() {
 // groups returns the number of logs that n1 knows, including the system partition's.
 func (u *upgrading) groups() int {
 	u.t.Helper()
+	return len(slices.Compact(slices.Sorted(slices.Values(u.groupsByPartition()))))
+}
+
+func (u *upgrading) groupsByPartition() (groups []uint64) {
+	u.t.Helper()
 	var status struct{ Partitions []struct{ Group uint64 } }
 	u.wait("the status", func() bool {
 		return ask(u.ctx, http.MethodGet, u.p.Addresses()[0], "/v1/status", nil, &status) == nil
 	})
-	groups := map[uint64]bool{}
 	for _, p := range status.Partitions {
-		groups[p.Group] = true
+		groups = append(groups, p.Group)
 	}
-	return len(groups)
+	return groups
 }
 
 // split adds a node that runs a program, and waits until the groups have split and moved.
