@@ -37,6 +37,7 @@ func (l *life) rollOut(change func(*deployment)) {
 func (l *life) tryUpgrade() {
 	node := l.anyMember()
 	l.redeploy(func(d *deployment) { d.program = l.current })
+	l.rehearseLive()
 	l.restart(node)
 	l.letWork(2)
 	l.redeploy(func(d *deployment) { d.program = l.released })
