@@ -99,7 +99,7 @@ func (u *format5) finish(key string) {
 func (u *format5) finishRelations(key string) {
 	u.t.Helper()
 	u.must("peer/"+key+"/Break", `{}`, &struct{}{})
-	u.run("failing", "retry", "--all")
+	u.run("failing", "retry", "--all", "peer/"+key)
 	u.publish(key, "new")
 	for _, id := range []string{"new", "stored", "failing", "handled"} {
 		u.awaitOnce(key, "Heard", id)
