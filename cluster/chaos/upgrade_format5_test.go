@@ -62,7 +62,7 @@ func upgradeFormat5(t *testing.T, release testkit.Release, level uint32) {
 		u.wantSameTurns(testkit.Execute(t, u.dir, newer, "rehearse", "--replay", file, "--identity-file", "key"))
 	}
 
-	restored := &format5{operating: startOperating(t, ProcessConfig{Program: newer, Nodes: 1, Partitions: 5})}
+	restored := &format5{operating: startOperating(t, ProcessConfig{Program: newer, Nodes: 3, Partitions: 5})}
 	restored.calls.Add(u.calls.Load()) // further calls need unused keys
 	restored.run("restore", filepath.Join(u.dir, "older.tar"))
 	restored.finishRelations("upgraded")
