@@ -125,7 +125,7 @@ func (k *replicaKeeper) copyReplica(ctx context.Context, group uint64) (err erro
 	for _, s := range [][2][]byte{
 		span(rows.GroupSpan(applied.GetGeneration(), group, rows.Count(applied))), span(rows.LogSpan(group)), span(rows.MetaSpan(group)),
 	} {
-		if err := k.copyRows(ctx, to, s[0], s[1]); err != nil {
+		if err := copyRows(ctx, k.from, to, s[0], s[1]); err != nil {
 			return err
 		}
 	}
@@ -133,7 +133,8 @@ func (k *replicaKeeper) copyReplica(ctx context.Context, group uint64) (err erro
 	return nil
 }
 
-func (k *replicaKeeper) copyRows(ctx context.Context, to *storage.Engine, first, end []byte) error {
+// copyRows is not a method, so that a Node does not lead to Pebble's types; see nodeStore.
+func copyRows(ctx context.Context, from nodeStore, to *storage.Engine, first, end []byte) error {
 	var ops []rows.Op
 	size := 0
 	commit := func(durable bool) error {
@@ -141,13 +142,13 @@ func (k *replicaKeeper) copyRows(ctx context.Context, to *storage.Engine, first,
 		ops, size = nil, 0
 		return to.Commit(batch, durable)
 	}
-	err := k.from.Scan(first, end, func(key, value []byte) error {
+	err := from.Scan(first, end, func(key, value []byte) error {
 		ops = append(ops, rows.Op{Kind: rows.Put, Key: bytes.Clone(key), Value: bytes.Clone(value)})
 		size += len(key) + len(value)
 		switch {
 		case size < keptBatchBytes:
 			return ctx.Err()
-		case k.from.Space().Full:
+		case from.Space().Full:
 			return errors.New("the disk is nearly full")
 		}
 		return commit(false)

@@ -32,6 +32,17 @@ func OpenReader(cfg Config) (*Reader, error) {
 	return r, nil
 }
 
+// OpenRows is OpenReader for packages that must not compile Pebble's generic types again, as they would if it were inlined.
+//
+//go:noinline
+func OpenRows(cfg Config) (store rows.Store, closeStore func() error, err error) {
+	r, err := OpenReader(cfg)
+	if err != nil {
+		return nil, nil, err
+	}
+	return r, r.Close, nil
+}
+
 func (r *Reader) open() (err error) {
 	e := r.engine
 	defer e.failure.guard(&err)
