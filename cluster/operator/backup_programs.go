@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,7 +26,7 @@ func (o *Operator) programs(ctx context.Context, t *topology) (distinct []*messa
 	members := slices.DeleteFunc(slices.Clone(t.status.Members), func(m apitypes.MemberStatus) bool {
 		return !m.Self && !m.Linked && m.State != "alive"
 	})
-	slices.SortFunc(members, func(a, b apitypes.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
+	listing.Sort(members, func(a, b apitypes.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
 	answers := make([]*messages.ProgramDescription, len(members))
 	var wait sync.WaitGroup
 	for i, m := range members {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Missing is a number of partitions that lack replicas for the same reason.
@@ -75,7 +76,7 @@ func (c *ClusterStatus) findMissing(want int) []Missing {
 	for _, g := range groups {
 		out = append(out, *g)
 	}
-	slices.SortFunc(out, func(a, b Missing) int {
+	listing.Sort(out, func(a, b Missing) int {
 		return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), slices.Compare(a.Nodes, b.Nodes), cmp.Compare(a.Why, b.Why))
 	})
 	return out

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 const (
@@ -261,7 +262,7 @@ func failingOf(views map[string]*apitypes.Status) []Failing {
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b Failing) int {
+	listing.Sort(list, func(a, b Failing) int {
 		return cmp.Or(cmp.Compare(b.RestsMillis, a.RestsMillis), cmp.Compare(a.AgoMillis, b.AgoMillis), cmp.Compare(a.Actor, b.Actor))
 	})
 	return list[:min(len(list), failingMax)]

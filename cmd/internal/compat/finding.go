@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
@@ -35,7 +36,7 @@ func (c *Checker) Findings() (list []Finding) {
 	for key, t := range c.tallies {
 		list = append(list, c.pairing.kinds[key.Kind].finding(key, t))
 	}
-	slices.SortFunc(list, func(a, b Finding) int {
+	listing.Sort(list, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Text, b.Text))
 	})
 	return list
@@ -112,6 +113,6 @@ func Misreads(old, now *schema.Program) (list []Misread) {
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b Misread) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject)) })
+	listing.Sort(list, func(a, b Misread) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject)) })
 	return slices.Compact(list)
 }

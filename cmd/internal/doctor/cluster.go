@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // FailingActorsCheck is the name of the check whose details name actors.
@@ -109,7 +110,7 @@ func (d *doctor) checkAnswers(ctx context.Context) Finding {
 		}
 		findings = append(findings, failure("start "+m.Name+", or open its client port in firewalls", "%s (%s): %v", m.Name, address, err))
 	}
-	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Detail, b.Detail) })
+	listing.Sort(findings, func(a, b Finding) int { return cmp.Compare(a.Detail, b.Detail) })
 	return worst(findings)
 }
 

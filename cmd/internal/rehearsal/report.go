@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,7 +63,7 @@ func (r *Verdict) Add(findings ...Finding) {
 		}
 		r.Findings = append(r.Findings, f)
 	}
-	slices.SortFunc(r.Findings, func(a, b Finding) int {
+	listing.Sort(r.Findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Check, b.Check),
 			cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Text, b.Text), cmp.Compare(a.Advice, b.Advice))
 	})

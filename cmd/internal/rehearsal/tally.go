@@ -2,9 +2,10 @@ package rehearsal
 
 import (
 	"cmp"
-	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Counts says how much a rehearsal has checked.
@@ -71,5 +72,5 @@ func (r *Rehearsal) addCounts(report *Report) {
 		c.(*counters).addTo(&report.Checked)
 		report.Kinds = append(report.Kinds, k)
 	}
-	slices.SortFunc(report.Kinds, func(a, b KindCounts) int { return cmp.Compare(a.Kind, b.Kind) })
+	listing.Sort(report.Kinds, func(a, b KindCounts) int { return cmp.Compare(a.Kind, b.Kind) })
 }

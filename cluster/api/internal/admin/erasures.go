@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strconv"
 	"sync"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -211,6 +211,6 @@ func (e *Erasures) members(ctx context.Context) ([]protocol.ErasureMember, error
 	for _, m := range e.Table().GetMembers() {
 		members = append(members, protocol.ErasureMember{Name: m.GetName(), Down: !up[m.GetNodeId()], Purges: reports[m.GetNodeId()]})
 	}
-	slices.SortFunc(members, func(a, b protocol.ErasureMember) int { return cmp.Compare(a.Name, b.Name) })
+	listing.Sort(members, func(a, b protocol.ErasureMember) int { return cmp.Compare(a.Name, b.Name) })
 	return members, nil
 }
