@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -119,5 +121,77 @@ func TestMembersResumeWhenTheLeaseEnds(t *testing.T) {
 		if !slices.Equal(s.ended, []messages.Code{tc.want}) || s.open[protocol.DetachMethod] != nil {
 			t.Errorf("%s: the member ended with %v, and the calls are %v", name, s.ended, s.open)
 		}
+	}
+}
+
+func TestNobodyJoinsAnUnreadyCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		table        *messages.Table
+		awaitRestore bool
+		want         actors.Code
+	}{
+		"no cluster":       {nil, false, actors.CodeUnavailable},
+		"before a restore": {&messages.Table{Level: 5}, true, actors.CodeUnavailable},
+		"during a restore": {&messages.Table{Level: 5, Restoring: 1}, false, actors.CodeUnavailable},
+		"after a restore":  {&messages.Table{Level: 5, RestoredBackup: "b"}, true, actors.CodeOK},
+		"level 4":          {&messages.Table{Level: 4}, false, actors.CodeFailed},
+	} {
+		k := keeperOf(c.table, func(*messages.Call, func(*messages.Reply)) {})
+		k.cfg.AwaitRestore = c.awaitRestore
+		if _, err := k.Join(Join{}); actors.CodeOf(err) != c.want {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestFirstCallsCarryTheirAttachment(t *testing.T) {
+	var ofNode, ofClient []*messages.Call
+	k := keeperOf(&messages.Table{Level: 5}, func(c *messages.Call, done func(*messages.Reply)) {
+		ofNode = append(ofNode, c)
+		done(&messages.Reply{Code: actors.CodeOK})
+	})
+	claims := &messages.CallerClaims{EndUser: true, Claims: []*messages.CallerClaim{{Name: "team"}}}
+	for _, c := range []*messages.Call{nil, {Method: "Join", Claims: claims}} {
+		m, err := k.Join(Join{
+			Actor: actors.ActorID{Kind: "room", Key: "lobby"}, Client: "ann", Attempt: 3, Call: c, Joined: func(*actors.Rights) {},
+			Submit: func(c *messages.Call, _ func(*messages.Reply)) { ofClient = append(ofClient, c) },
+		})
+		if err != nil || m.join.Call != nil || claims.Attachment != nil {
+			t.Fatalf("got %v, or the member has kept its request, or changed the connection's claims", err)
+		}
+	}
+	attachment := func(n uint64) *messages.Attachment {
+		return &messages.Attachment{Client: "ann", Attempt: 3, Lease: 7, Number: n}
+	}
+	want := []*messages.Call{
+		{Kind: protocol.LeaseKind, Key: "7", Method: protocol.LeaseOpen, TimeoutMs: 4000},
+		{
+			Kind: "room", Key: "lobby", Method: protocol.ResumeMethod, Payload: encode(attachment(1)),
+			Claims:  &messages.CallerClaims{Attachment: attachment(1)},
+			Request: &messages.RequestID{Client: []byte{7: 7, 15: 1}}, IdempotencyKey: true, TimeoutMs: 10_000,
+		},
+		{
+			Method: "Join", Claims: &messages.CallerClaims{EndUser: true, Claims: claims.GetClaims(), Attachment: attachment(2)},
+			Request: &messages.RequestID{Client: []byte{7: 7, 15: 2}}, IdempotencyKey: true, TimeoutMs: 10_000,
+		},
+	}
+	same := func(a, b *messages.Call) bool { return proto.Equal(a, b) }
+	if !slices.EqualFunc(ofNode, want[:2], same) || !slices.EqualFunc(ofClient, want[2:], same) {
+		t.Errorf("the node called %v, and the client %v; want %v", ofNode, ofClient, want)
+	}
+}
+
+func TestCallbacksDoNotOverlap(t *testing.T) {
+	s, m := join(t)
+	s.cfg.Submit = func(_ *messages.Call, done func(*messages.Reply)) { done(&messages.Reply{Code: actors.CodeOK}) }
+	m.join.Joined = func(*actors.Rights) {
+		m.Detach(actors.Closed)
+		if len(s.ended) > 0 {
+			t.Error("Ended ran during Joined")
+		}
+	}
+	s.answer("Join", actors.CodeOK)
+	if len(s.ended) != 1 {
+		t.Errorf("Ended ran %d times", len(s.ended))
 	}
 }

@@ -197,6 +197,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/api/internal/sockets/starter.go", "lets sockets collect broadcasts, so that writes carry more"},
 	{"sleep", "cluster/api/internal/sockets/rooms.go", "limits the deliveries per second of a room"},
 	{"sleep", "cluster/internal/presence/relay.go", "limits the batches per second"},
+	{"sleep", "cluster/internal/presence/relay_test.go", "virtual time: the relay sends while the test waits"},
 	{"sleep", "internal/dev/writebench/crowd.go", "a client pauses between its attempts"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"sleep", "internal/dev/writebench/proxy.go", "injects the delay between regions"},
