@@ -125,7 +125,7 @@ func (t *turn) await(q *protocol.Ask) *messages.Reply {
 	}
 	switch q.Reply.GetCode() {
 	case CodeOK, CodeRejected:
-	case CodeFailed, CodeInvalid, CodeNotFound:
+	case CodeFailed, CodeInvalid, CodeNotFound: // unlike an outage, these are unlikely to end by themselves
 		t.fail("ask of %s.%s: %s", q.Kind, q.Method, q.Reply.GetMessage())
 	default:
 		t.refuse(noAnswer(q, fmt.Sprintf("its ask of %s.%s got no answer", q.Kind, q.Method)))
@@ -163,7 +163,7 @@ const contendedAfter = 2
 func (t *turn) asksAreContended() bool {
 	earlier := t.activation.answers
 	return earlier.Waits >= contendedAfter && slices.ContainsFunc(earlier.Asks, func(q *protocol.Ask) bool {
-		return !q.ForRoom() && !slices.Contains(t.effects.asks, q)
+		return !q.ForRoom() && !slices.Contains(t.effects.asks, q) // an ask for room is never among the handler's own
 	})
 }
 

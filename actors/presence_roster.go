@@ -45,13 +45,13 @@ func (t *turn) changeMembers(change func(*roster)) {
 	before, _ := summaries.Get(t, protocol.SummaryKey)
 	r := &roster{PresenceSummary: &messages.PresenceSummary{}, t: t, now: t.now.UnixNano()}
 	proto.Merge(r.PresenceSummary, before)
-	if p := t.activation.behavior.presence; p.join != "" {
+	if p := t.activation.behavior.presence; p.join != "" { // a later program without presence uses the stored values
 		r.Leave = p.leave
 		r.Grace = int64(p.grace)
 	}
 	r.noteOutage()
 	change(r)
-	if len(r.departures) > 0 {
+	if len(r.departures) > 0 { // a rejected departure has no effects, so it can't remove its member
 		r.sendToSelf(protocol.AfterDeparturesMethod, &messages.PresenceDepartures{Attachments: r.departures}, "")
 	}
 	r.releaseLeases()
@@ -73,13 +73,13 @@ func (r *roster) clock() int64 { return r.now - r.GetOutages() }
 
 func (r *roster) store(before *messages.PresenceSummary) {
 	if r.GetMembers() == 0 {
-		if before != nil {
+		if before != nil { // a write could bring a deleted actor back
 			r.t.setEntry(entry{summaries.name, protocol.SummaryKey}, write{deleted: true})
 			r.setTimer(nil)
 		}
 		return
 	}
-	if r.GetDue() == 0 {
+	if r.GetDue() == 0 { // checks are at most a grace period apart, so a new deadline needs no earlier one
 		r.Due = r.nextCheck()
 	}
 	if proto.Equal(before, r.PresenceSummary) {
@@ -125,7 +125,7 @@ func (r *roster) nextCheck() int64 {
 
 // check handles the timer.
 func (r *roster) check() {
-	if protocol.Repeats(r.t.activation.timers[protocol.PresenceTimer]) {
+	if protocol.Repeats(r.t.activation.timers[protocol.PresenceTimer]) { // only the timer of leaseCheck repeats
 		r.holdLeases()
 	}
 	r.Due = 0
@@ -178,7 +178,7 @@ func (r *roster) holdLeases() {
 
 func (r *roster) releaseLeases() {
 	r.Leases = slices.DeleteFunc(r.GetLeases(), func(l *messages.PresenceSummary_Lease) bool {
-		if l.GetMembers() == 0 && l.GetDeadline() == 0 {
+		if l.GetMembers() == 0 && l.GetDeadline() == 0 { // an expired lease has dropped its holders
 			r.t.sendToLease(l.GetId(), protocol.LeaseRelease, nil)
 		}
 		return l.GetMembers() == 0
@@ -201,7 +201,7 @@ func (r *roster) attach(m *messages.PresenceMember, a *messages.Attachment) {
 	case l == nil:
 		r.Leases = append(r.Leases, &messages.PresenceSummary_Lease{Id: a.GetLease(), Members: 1})
 		r.holdLeases() // all of them, because new leases follow each recovery
-	case l.GetDeadline() != 0:
+	case l.GetDeadline() != 0: // the member would time out with the lease's others
 		r.t.refuse(&Error{Code: CodeOverloaded, RetryAfter: 100 * time.Millisecond, Message: "the node's lease has expired; retry"})
 	default:
 		l.Members++
@@ -259,7 +259,8 @@ func (r *roster) sendToSelf(method string, request proto.Message, correlation st
 // deleteIfEmpty deletes an actor that was stored only for its members, once all have left.
 func (t *turn) deleteIfEmpty() {
 	a := t.activation
-	if !a.exists || a.withheld || a.dirty || len(a.last) > 0 {
+	mayHaveState := len(a.last) > 0 || a.withheld || a.dirty // in the last two cases, the stored state is not a.last
+	if !a.exists || mayHaveState {
 		return
 	}
 	for name := range a.timers {

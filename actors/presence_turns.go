@@ -41,7 +41,7 @@ func (t *turn) acceptJoin(m *Method, in *Input) bool {
 	if old.GetLeaving() && !t.planted("join-overtakes-departure") {
 		t.refuse(&Error{Code: CodeOverloaded, RetryAfter: 50 * time.Millisecond, Message: "the client is still leaving; retry"})
 	}
-	if found && !old.GetLeaving() {
+	if found && !old.GetLeaving() { // join and leave alternate, so the handler must not run again
 		t.resume(a)
 		return false
 	}
@@ -65,7 +65,7 @@ func (t *turn) finishJoin(reply proto.Message) {
 func (t *turn) resume(a *messages.Attachment) {
 	m, found := members.Get(t, a.GetClient())
 	old := m.GetAttachment()
-	if !found || m.GetLeaving() || a.GetAttempt() < old.GetAttempt() {
+	if !found || m.GetLeaving() || a.GetAttempt() < old.GetAttempt() { // a delayed attempt must not replace a newer connection
 		t.refuseNonMember()
 	}
 	t.changeMembers(func(r *roster) {
@@ -82,7 +82,9 @@ func (t *turn) resume(a *messages.Attachment) {
 func (t *turn) attached(a *messages.Attachment) *messages.PresenceMember {
 	m, found := members.Get(t, a.GetClient())
 	same := proto.Equal(m.GetAttachment(), a) || t.planted("old-connection-detaches")
-	if !found || !same || m.GetLeaving() || m.GetDeadline() != 0 {
+	// A lost or leaving member keeps its last attachment, whose end must not count twice.
+	connected := found && !m.GetLeaving() && m.GetDeadline() == 0
+	if !connected || !same {
 		t.refuseNonMember()
 	}
 	return m
@@ -122,6 +124,7 @@ func (t *turn) acceptDeparture() bool {
 	if m == nil {
 		return false
 	}
+	// The handler sees the member as its caller, and nothing of the send that the actor made to itself.
 	t.correlation, t.from = "", ActorID{}
 	t.pending().member = m.GetAttachment().GetClient()
 	t.activation.caller = m.GetCaller()
@@ -147,6 +150,7 @@ func (t *turn) afterDepartures(sent *messages.PresenceDepartures) {
 
 // endMemberships tells the nodes of all members that the actor is gone.
 func (t *turn) endMemberships() {
+	// The timer shows members of an earlier program. It is not enough, because the first join may delete its actor.
 	if t.activation.behavior.presence.join == "" && t.activation.timers[protocol.PresenceTimer] == nil {
 		return
 	}

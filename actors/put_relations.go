@@ -53,7 +53,7 @@ func (t *turn) relateAgain(r *messages.OwnRelation) {
 	switch {
 	case !t.activation.exists:
 		t.fail("the actor does not exist")
-	case !validMethod(r.GetMethod()):
+	case !validMethod(r.GetMethod()): // the runtime's own methods would pass the later checks
 		t.fail("%.80q is not a method's name", r.GetMethod())
 	case r.GetBucket() == protocol.TopicsBucket:
 		Topic[*Notice]{r.GetKey()}.Subscribe(t, command)

@@ -65,7 +65,7 @@ func defineOwn[Req proto.Message](b *Behavior, name string, handle func(*turn, R
 // try calls a function that may end the turn, and returns the turn's error.
 func (t *turn) try(m *Method, f func()) (err error) {
 	defer func() {
-		if t.failed() && recover() != nil {
+		if t.failed() && recover() != nil { // any other panic is a bug, and must go on
 			err = t.checkEffects(m)
 		}
 	}()
@@ -112,7 +112,7 @@ func (t *turn) dropSend(*messages.RelationCounts) {
 func (t *turn) finishRelations() {
 	p := t.effects
 	t.checkRoom()
-	if p.deleted {
+	if p.deleted { // its subscriptions end, so they need no start and no acknowledgment
 		t.endRelations(causeOfRemoval(p.erased))
 		return
 	}
@@ -184,7 +184,7 @@ func (t *turn) count(bucket relations, change int32) *messages.RelationCounts {
 	} else {
 		counts.Own += change
 	}
-	if counts.GetOwn()+counts.GetWatchers() == 0 {
+	if counts.GetOwn()+counts.GetWatchers() == 0 { // endRelations and deleteIfEmpty only check whether the entry exists
 		t.setEntry(entry{relationCounts.name, protocol.CountsKey}, write{deleted: true})
 	} else {
 		t.putOwn(relationCounts.name, protocol.CountsKey, counts)
@@ -223,7 +223,7 @@ func (t *turn) endRelations(cause string) {
 		return
 	}
 	t.endMemberships()
-	if !relationCounts.Has(t, protocol.CountsKey) {
+	if !relationCounts.Has(t, protocol.CountsKey) { // saves most deletions three scans
 		return
 	}
 	for name, r := range topics.All(t) {

@@ -109,6 +109,7 @@ func (t *turn) acceptNotice(h protocol.NoticeHeader, n *Notice) bool {
 	case !found || uint64(r.GetId()) != h.Watch:
 		return false
 	case endsWatch(n) && h.Renewals < r.GetRenewals(): // the renewal gets its own answer
+		// That answer can only say "not found", so the watcher keeps the real cause for it.
 		if n.GetChange() == Gone && n.GetCause() != causeNotFound {
 			r.OutdatedCause = n.GetCause()
 		}
@@ -116,9 +117,9 @@ func (t *turn) acceptNotice(h protocol.NoticeHeader, n *Notice) bool {
 		return false
 	case endsWatch(n):
 		t.endWatch(r, n)
-	case h.Restated && failing == r.GetFailing():
+	case h.Restated && failing == r.GetFailing(): // the original or another restatement has arrived meanwhile
 		return false
-	case t.activation.allows(feature.Reconciliation):
+	case t.activation.allows(feature.Reconciliation): // a restated watch must say what the watcher knows
 		t.noteNotice(r, failing)
 	}
 	return true
@@ -135,6 +136,7 @@ func (t *turn) endWatch(r *messages.Relation, n *Notice) {
 		n.Cause = cmp.Or(r.GetOutdatedCause(), causeNotFound)
 	}
 	t.unrelate(watched, t.from.String())
+	// A repeated Watch may have reached a new actor with the same key.
 	if r.GetRepeated() && n.GetCause() != causeErased { // a send would log the erased key again
 		t.addSend(t.sendAbout(r, t.from, protocol.UnwatchMethod))
 	}
@@ -143,10 +145,11 @@ func (t *turn) endWatch(r *messages.Relation, n *Notice) {
 // addWatcher takes a watch at the watched actor.
 func (t *turn) addWatcher(r *messages.Relation) {
 	known := t.hasRelation(watchers, r)
-	if !t.storeWatcher(r) || known {
+	if !t.storeWatcher(r) || known { // a known watcher has already been sent any Failing
 		return
 	}
 	t.reportFailingState(t.activation.state)
+	// This sees only the timer of an earlier turn, so the watcher does not get the notice twice.
 	if n := t.failingNotice(); n != nil {
 		t.notify(t.from, r, n)
 	}
@@ -166,7 +169,7 @@ func (t *turn) storeWatcher(r *messages.Relation) bool {
 		t.count(watchers, 1)
 	}
 	t.putOwn(watchers.name, t.from.String(), r)
-	t.activation.exists = true
+	t.activation.exists = true // an actor that had only tasks is stored now, and its deletion must notify
 	return true
 }
 
@@ -208,7 +211,10 @@ func (t *turn) reportFailingState(state proto.Message) {
 		return
 	}
 	n := t.failureOf(state)
-	if n != nil && !t.pending().deleted && t.activation.timers[protocol.FailingTimer] == nil && t.counts().GetWatchers() > 0 {
+	if n == nil || t.pending().deleted { // no notice may follow Gone
+		return
+	}
+	if announced := t.activation.timers[protocol.FailingTimer] != nil; !announced && t.counts().GetWatchers() > 0 {
 		t.announce(n)
 	}
 }
@@ -219,7 +225,7 @@ func (t *turn) announce(n *Notice) {
 	if isFailing != wasFailing {
 		t.notifyAll(n)
 	}
-	if isFailing && t.counts().GetWatchers() > 0 {
+	if isFailing && t.counts().GetWatchers() > 0 { // otherwise, the timer ends with its firing
 		due := protocol.Nanos(t.now.Add(protocol.RecoveredAfter / 2))
 		t.putTimer(protocol.FailingTimer, &messages.Timer{Due: due, Method: protocol.FailingMethod, Payload: t.encodeOwn(n)})
 	}

@@ -69,6 +69,7 @@ func renew(tx turn, confirmed changes) (changes, error) {
 	}
 	extend(tx, protocol.LeaseTime)
 	s := tx.State
+	// A reply can be lost, so changes stay until the next renewal confirms them.
 	for s.GetConfirmed() < min(confirmed.GetThrough(), s.GetChanges()) {
 		s.Confirmed++
 		unconfirmed.Delete(tx, actors.OrderedKey(s.GetConfirmed()))
@@ -96,7 +97,7 @@ func hold(tx turn, _ changes) {
 }
 
 func release(tx turn, _ changes) {
-	if key := holderKey(tx.From()); holders.Has(tx, key) {
+	if key := holderKey(tx.From()); holders.Has(tx, key) { // a write could bring a deleted lease back
 		holders.Delete(tx, key)
 	}
 }
@@ -109,6 +110,7 @@ func notify(tx turn, c changes) {
 }
 
 func onExpire(tx turn, _ changes) {
+	// A late timer shows an outage, in which the node could not renew. But once a holder was told, the expiry is final.
 	if !expired(tx) && tx.Now().UnixNano()-tx.State.GetDue() > int64(protocol.OutageAfter) {
 		extend(tx, protocol.ReturnTime)
 		return

@@ -82,7 +82,7 @@ func NewKeeper(cfg Config) *Keeper { return &Keeper{cfg: cfg} }
 // unlock releases the lock, and does what had to wait for that.
 func (k *Keeper) unlock() {
 	defer k.mu.Unlock()
-	if k.running {
+	if k.running { // one goroutine makes all of them, which keeps their order
 		return
 	}
 	k.running = true
@@ -135,7 +135,7 @@ func (k *Keeper) Join(j Join) (*Member, error) {
 	if l.open {
 		m.advance()
 	} else {
-		m.pause()
+		m.pause() // a lease that does not exist yet would tell the actor that it has expired
 	}
 	return m, nil
 }
@@ -153,7 +153,7 @@ func (k *Keeper) Tick() {
 		l.idle++
 	}
 	switch {
-	case l.idle > idleTicks:
+	case l.idle > idleTicks: // its actor expires by itself
 		k.lease = nil
 	case l.silent > int(silenceMax/TickInterval):
 		k.abandon(actors.CodeUnavailable, "this node cannot renew its lease; resume at another node")
@@ -203,7 +203,7 @@ func (l *lease) recheck(subjects []uint64) {
 	for _, subject := range subjects {
 		if m := l.members[subject]; m != nil {
 			m.recheck()
-		} else if subject > l.lastNumber {
+		} else if subject > l.lastNumber { // not a member that has ended, so an actor's hash
 			deleted[subject] = true
 		}
 	}

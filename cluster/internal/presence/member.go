@@ -77,13 +77,13 @@ func (m *Member) advance() {
 	case m.busy || m.stage == finished:
 	case m.stage == unsent:
 		m.start()
-	case m.stage == inDoubt:
+	case m.stage == inDoubt: // a join that ran after its detachment would leave a member forever
 		m.call(submit, m.fence(), m.fenced)
 	case m.reason != 0:
 		change := &messages.PresenceChange{Attachment: m.attachment(), Reason: int32(m.reason)}
 		m.call(submit, m.command(protocol.DetachMethod, change), m.detached)
 	case m.stale:
-		m.stale = false
+		m.stale = false // before the call, so that a change during it causes another one
 		m.call(submit, m.command(protocol.RightsMethod, m.attachment()), m.rechecked)
 	}
 }
@@ -144,7 +144,7 @@ func (m *Member) started(r *messages.Reply) {
 		m.grant(r)
 	case messages.Code_CODE_OUTCOME_UNKNOWN, messages.Code_CODE_SESSION_EXPIRED:
 		m.stage = inDoubt
-		m.reason = cmp.Or(m.reason, actors.TimedOut)
+		m.reason = cmp.Or(m.reason, actors.TimedOut) // if the join has run, the client can return within the grace period
 		m.report(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the actor did not answer the join in time; repeat it"})
 	default:
 		m.finish(r)
@@ -160,7 +160,7 @@ func (m *Member) fence() *messages.Call {
 
 func (m *Member) fenced(r *messages.Reply) {
 	if r.GetCode() == messages.Code_CODE_OK {
-		m.stage = attached
+		m.stage = attached // whether or not the join has run: detached takes both answers
 	} else {
 		m.pause()
 	}

@@ -91,6 +91,7 @@ func noRoomForAsks() *messages.Reply {
 // admit reports whether a turn may go on to its asks. If not, its wait joins a queue, without them.
 func (am *askMemory) admit(w *askWait, missing []*protocol.Ask) bool {
 	t := w.turns[0]
+	// An admitted turn holds memory, so it must not wait for more. One that has timed out goes on to its refusal.
 	if t.askUsage.queue != nil || t.askUsage.timedOut || !t.subjectTo(guard.AskMemory) {
 		return true
 	}
@@ -99,7 +100,7 @@ func (am *askMemory) admit(w *askWait, missing []*protocol.Ask) bool {
 		bytes += sizeOfAsk(q)
 	}
 	queue := am.queueOf(asker{t.Method, missing[0].ForRoom()})
-	if len(queue.waits) == 0 && am.reserve(t, queue, bytes) {
+	if len(queue.waits) == 0 && am.reserve(t, queue, bytes) { // otherwise, new turns could starve those that wait
 		return true
 	}
 	now := am.env.Cfg.Steady()
@@ -119,7 +120,7 @@ func (am *askMemory) queueOf(a asker) *askQueue {
 
 // reserve admits a turn whose first asks have some bytes, if there is room.
 func (am *askMemory) reserve(t *turn, queue *askQueue, bytes int) bool {
-	if !queue.forRoom {
+	if !queue.forRoom { // a topic's answer has no payload
 		bytes = max(bytes, cmp.Or(queue.peak, firstEstimate))
 	}
 	eighths := eighthsForLarge
@@ -129,6 +130,7 @@ func (am *askMemory) reserve(t *turn, queue *askQueue, bytes int) bool {
 	case am.ledger.askBytes*max(am.env.Groups.Load(), 1) < am.limit(eighthsForLarge):
 		eighths = eighthsForFairness
 	}
+	// The turn's own size does not count, so that smaller turns can't keep a large one out.
 	if am.env.Asks.Load() >= am.limit(eighths) {
 		return false
 	}
@@ -148,7 +150,7 @@ func (am *askMemory) takeReady() (ready []*askWait) {
 		if first := queue.waits[0]; am.reserve(first.wait.turns[0], queue, first.bytes) {
 			queue.waits = queue.waits[1:]
 			ready = append(ready, am.leave(first))
-			passed = -1
+			passed = -1 // only a whole round without an admission ends the loop
 		}
 	}
 	return ready
@@ -184,7 +186,7 @@ func (am *askMemory) use(t *turn, bytes int, small bool) bool {
 		return true
 	}
 	if u.queue != nil {
-		u.queue.learn(max(u.bytes, u.queue.peak))
+		u.queue.learn(max(u.bytes, u.queue.peak)) // even if it is refused, so that its restart reserves more
 	}
 	if !small && am.env.Asks.Load() >= am.limit(eighthsForGrowth) {
 		return false
@@ -196,7 +198,7 @@ func (am *askMemory) use(t *turn, bytes int, small bool) bool {
 // ended takes a turn whose handler needs no further answer.
 func (am *askMemory) ended(t *turn) {
 	u := &t.askUsage
-	if u.queue != nil && u.bytes > 0 {
+	if u.queue != nil && u.bytes > 0 { // after a wait for memory, the handler may no longer have asked
 		u.queue.learn(u.bytes)
 	}
 	am.ledger.setAskBytes(t.req, min(u.bytes, t.req.AskBytes))

@@ -77,12 +77,12 @@ func (t *turn) sequence() (sequence, bool) {
 // wait sets a turn aside, and starts its queries. seed is that of its handler's run.
 func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint64) *askWait {
 	if t.Earlier == nil {
-		t.Earlier = &call.EarlierRuns{Seed: seed}
+		t.Earlier = &call.EarlierRuns{Seed: seed} // with other random numbers, the next run could ask something else
 	}
 	w := &askWait{asks: as, behavior: a.Behavior, turns: []*turn{t}}
 	as.waits = append(as.waits, w)
 	if shared.Expires(a.Behavior) {
-		as.expiring[a.ID] = append(as.expiring[a.ID], w)
+		as.expiring[a.ID] = append(as.expiring[a.ID], w) // the expiry must see turns that have left the queue
 	}
 	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
 		as.sequences[s] = w
@@ -97,7 +97,7 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	if t.req.Span != nil {
 		trace = t.req.Span.Phase("ask").Context()
 	}
-	w.open.Store(int64(len(missing)))
+	w.open.Store(int64(len(missing))) // first, because a query may end at once
 	for _, q := range missing {
 		w.submit(t, q, trace)
 	}
@@ -114,6 +114,7 @@ func (as *asks) holdCommands(a *activation, w *askWait) {
 
 func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext) {
 	env := w.asks.env
+	// The refusal takes the place of the answer, so the turn ends like any other whose query met an overload.
 	if t.askUsage.timedOut || !w.keeps(sizeOfAsk(q)) {
 		w.endQuery(q, noRoomForAsks())
 		return
@@ -131,7 +132,7 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 // askTime limits the turn's next wait.
 func (t *turn) askTime(env *shared.Env) time.Duration {
 	if left, limited := t.waitLeft(env); limited {
-		return min(askTimeMax, max(left, time.Millisecond))
+		return min(askTimeMax, max(left, time.Millisecond)) // a timeout of 0 would mean that the call sets none
 	}
 	return askTimeMax
 }
@@ -164,6 +165,7 @@ type largeAnswer struct {
 func (a *largeAnswer) Deliver() {
 	w := a.wait
 	bytes := len(a.reply.GetPayload())
+	// After a reset, the request has its reply, so nothing would return the memory.
 	if w.asks.runner.closed || w.largeBytes > actors.AskBytesMax || !w.keeps(bytes) {
 		w.endQuery(a.ask, noRoomForAsks())
 		return
@@ -191,6 +193,7 @@ func (w *askWait) Deliver() {
 }
 
 // advance queues the turns that have their answers or their memory. They wait during a backup's pause, a transfer and a split.
+// Master.Pending omits them, so a transfer or a split may already rely on the log taking no further turn.
 func (as *asks) advance() {
 	if len(as.waits) == 0 || !as.runner.mode.Allows(shared.ActivityBackground) {
 		return
@@ -214,7 +217,7 @@ func (as *asks) resume(w *askWait) {
 	if w.overflowed {
 		as.memory.restart(t)
 	}
-	a := rn.active.get(t.pt, t.actor(), w.behavior)
+	a := rn.active.get(t.pt, t.actor(), w.behavior) // the actor may have been passivated meanwhile
 	for _, held := range turns {
 		if s, ordered := held.sequence(); ordered {
 			delete(as.sequences, s)
@@ -225,9 +228,10 @@ func (as *asks) resume(w *askWait) {
 		delete(as.contended, a.ID)
 	}
 	if _, ordered := t.sequence(); ordered || contended {
-		a.requeue(turns) // later turns of the sequence may have arrived
+		// A busy or locked actor diverts nothing, so its queue may have turns that must stay behind these.
+		a.requeue(turns)
 	} else {
-		a.queue = append(a.queue, t)
+		a.queue = append(a.queue, t) // such a wait has held up no other turn
 	}
 	rn.start(a)
 }

@@ -67,19 +67,19 @@ func (rc *reconciler) ticked() {
 		rc.sweep = nil
 		return
 	}
-	if epoch > rc.begun {
+	if epoch > rc.begun { // a further recovery may have undone what a running sweep has restated
 		rc.begun = epoch
 		rc.sweep = &relationSweep{index: rc.log.LastIndex()}
 	}
 	switch s := rc.sweep; {
-	case s == nil:
-	case rc.state.Stored < s.index:
+	case s == nil: // the entry with its end is not applied yet
+	case rc.state.Stored < s.index: // the search reads only the store
 		rc.log.Flush()
 	case s.offset < rc.state.Count() || s.open+len(s.failed)+len(s.due) > 0:
 		rc.advance(s)
 	case !s.damaged:
 		rc.finish(s)
-	case rc.env.Every(reconcileDamagedTicks):
+	case rc.env.Every(reconcileDamagedTicks): // the skipped rows may have relations, and may be repaired by now
 		rc.sweep = &relationSweep{}
 	}
 }
@@ -110,7 +110,7 @@ func (rc *reconciler) advance(s *relationSweep) {
 	}
 	take := rc.quota.Take
 	if rc.outbox.Congested() {
-		take = rc.quota.TakeFew
+		take = rc.quota.TakeFew // each turn adds sends
 	}
 	var slots []shared.Slot
 	for s.open < reconcileOpenMax && (len(s.due) > 0 || s.offset < rc.state.Count()) {
@@ -126,6 +126,7 @@ func (rc *reconciler) advance(s *relationSweep) {
 			rc.search(s)
 		}
 	}
+	// An earlier release would let the loop take the same slot again, without a limit.
 	for _, slot := range slots {
 		rc.quota.Release(slot)
 	}
@@ -145,7 +146,7 @@ func (rc *reconciler) search(s *relationSweep) {
 		s.next = rows.BucketKey(space, id, protocol.CountsBucket, nil)
 		return
 	}
-	s.next = rows.PrefixEnd(rows.BucketPrefix(space, id))
+	s.next = rows.PrefixEnd(rows.BucketPrefix(space, id)) // one turn restates all its relations
 	s.found++
 	rc.run(s, id)
 }
@@ -163,7 +164,7 @@ func (rc *reconciler) nextRow(s *relationSweep, space uint64) *rows.Parsed {
 	}
 	err := rows.ScanAround(rc.env.Cfg.Store.Scan, from, to, false, found, func(d rows.Damage) error {
 		if d.IsRow() {
-			return found(d.From, nil)
+			return found(d.From, nil) // its key still names the actor
 		}
 		s.damaged = true
 		return nil
