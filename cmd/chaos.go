@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -378,8 +379,8 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 		lists.Faults = append(lists.Faults, item{name, about})
 	}
 	byName := func(x, y item) int { return cmp.Compare(x.Name, y.Name) }
-	slices.SortFunc(lists.Workloads, byName)
-	slices.SortFunc(lists.Faults, byName)
+	listing.Sort(lists.Workloads, byName)
+	listing.Sort(lists.Faults, byName)
 	names := cli.Names(slices.Concat(lists.Scenarios, lists.Workloads, lists.Faults), func(i item) string { return i.Name })
 	return env.Print(&cfg.out, lists, func(p *term.Page) {
 		if len(lists.Scenarios) > 0 {

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // version is one state of an access file. It does not change.
@@ -82,7 +84,7 @@ func (e *editor) replace(f *File) error {
 	for i := range e.file.Tokens {
 		at[e.file.Tokens[i].Hash] = i - len(e.file.Tokens)
 	}
-	tokens := slices.SortedStableFunc(slices.Values(f.Tokens), func(a, b Token) int { return at[a.Hash] - at[b.Hash] })
+	tokens := listing.Sorted(slices.Values(f.Tokens), func(a, b Token) int { return at[a.Hash] - at[b.Hash] })
 	if err := replaceList(e, tokensList, e.file.Tokens, tokens); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors/scenario"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -204,6 +205,6 @@ func (r *Result) mergeTimeline(next *Result, began time.Duration) {
 		o.From += began
 		r.Outages = append(r.Outages, o)
 	}
-	slices.SortStableFunc(r.Outages, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
+	listing.Sort(r.Outages, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
 	r.Outages = r.Outages[:min(len(r.Outages), outagesKept)]
 }

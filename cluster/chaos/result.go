@@ -9,6 +9,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Result is the outcome of a run.
@@ -108,7 +109,7 @@ func (r *run) result() *Result {
 	if len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
 		res.Excerpts = []Excerpt{j.waited}
 	}
-	slices.SortStableFunc(res.Events, func(a, b Event) int { return int(a.At - b.At) })
+	listing.Sort(res.Events, func(a, b Event) int { return int(a.At - b.At) })
 	res.outages()
 	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)
 	res.Coverage = r.rec.coverage

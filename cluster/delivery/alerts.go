@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -27,7 +28,7 @@ func (s *Service) Alerts() []apitypes.Alert {
 			}
 		})
 	})
-	slices.SortFunc(alerts, func(a, b apitypes.Alert) int { return cmp.Compare(a.Message, b.Message) })
+	listing.Sort(alerts, func(a, b apitypes.Alert) int { return cmp.Compare(a.Message, b.Message) })
 	return alerts
 }
 

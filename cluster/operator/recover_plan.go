@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -198,7 +199,7 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 			}
 		}
 	}
-	slices.SortFunc(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
+	listing.Sort(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // nameAsked lists the nodes that answered, except new ones with the names of lost members.

@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // uses records that the client's check looks at an actor.
@@ -32,7 +33,7 @@ func (r *Result) suspects() []actors.ActorID {
 	named := func(among []actors.ActorID, name func(actors.ActorID) string) []actors.ActorID {
 		at := func(id actors.ActorID) int { return nameIn(r.culprit.Text, name(id)) }
 		list := slices.DeleteFunc(slices.Clone(among), func(id actors.ActorID) bool { return at(id) < 0 })
-		slices.SortStableFunc(list, func(a, b actors.ActorID) int { return at(a) - at(b) })
+		listing.Sort(list, func(a, b actors.ActorID) int { return at(a) - at(b) })
 		return list
 	}
 	if list := named(all, actors.ActorID.String); len(list) > 0 {

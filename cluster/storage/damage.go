@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -70,7 +71,7 @@ func (r *damageRecords) list() []rows.Damage {
 	for _, name := range tables.Tables {
 		all = append(all, rows.Damage{From: []byte{prefixNode}, To: []byte{prefixNode + 1}, Cause: name + " is damaged beyond repair"})
 	}
-	slices.SortStableFunc(all, func(a, b rows.Damage) int { return bytes.Compare(a.From, b.From) })
+	listing.Sort(all, func(a, b rows.Damage) int { return bytes.Compare(a.From, b.From) })
 	return all
 }
 

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // A Setting is one key of a file.
@@ -52,7 +54,7 @@ func Parse(name string, text []byte) ([]Setting, []Problem, error) {
 	default:
 		return nil, nil, ErrFormat
 	}
-	slices.SortStableFunc(f.problems, func(a, b Problem) int { return a.Line - b.Line })
+	listing.Sort(f.problems, func(a, b Problem) int { return a.Line - b.Line })
 	return f.settings, f.problems, nil
 }
 

@@ -2,7 +2,8 @@ package apitypes
 
 import (
 	"cmp"
-	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // ContendedActor has what the locks of an actor have cost in the last 10 to 20 seconds.
@@ -25,7 +26,7 @@ func MostContended(views map[string]*Status) []ContendedActor {
 	for _, v := range views {
 		list = append(list, v.Contended...)
 	}
-	slices.SortFunc(list, func(a, b ContendedActor) int {
+	listing.Sort(list, func(a, b ContendedActor) int {
 		return cmp.Or(cmp.Compare(b.WaitedMillis, a.WaitedMillis), cmp.Compare(a.Actor, b.Actor))
 	})
 	return list[:min(len(list), contendedMax)]

@@ -2,8 +2,9 @@ package apitypes
 
 import (
 	"cmp"
-	"slices"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // RingEventView is a change of members or placement, with its reason.
@@ -92,7 +93,7 @@ func (v *RingEventView) InTimeline() TimelineEvent {
 
 // NewestFirst sorts events and returns the newest ones.
 func NewestFirst(events []TimelineEvent, limit int) []TimelineEvent {
-	slices.SortFunc(events, func(a, b TimelineEvent) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Text, b.Text)) })
+	listing.Sort(events, func(a, b TimelineEvent) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Text, b.Text)) })
 	return events[:min(len(events), limit)]
 }
 

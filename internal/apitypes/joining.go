@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,7 +54,7 @@ func JoiningOf(reported []*messages.JoiningNode, members []MemberStatus, table *
 			Stalled: n.GetNormalMs() > 0 && waited > int64(n.GetNormalMs()),
 		})
 	}
-	slices.SortStableFunc(list, func(a, b JoiningNode) int { return cmp.Compare(a.Name, b.Name) })
+	listing.Sort(list, func(a, b JoiningNode) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 

@@ -3,10 +3,10 @@ package apitypes
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,7 +83,7 @@ func RingOf(table *messages.Table, route *messages.Route) RingView {
 			WantedMasters: n.Masters, Masters: masters[n.NodeID],
 		})
 	}
-	slices.SortFunc(view.Nodes, func(a, b RingNode) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID)) })
+	listing.Sort(view.Nodes, func(a, b RingNode) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID)) })
 	return view
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
 
@@ -121,7 +122,7 @@ func (f *Folder) listStore(ctx context.Context, folder string) (files []Object, 
 	for i := range folders {
 		folders[i] = strings.TrimPrefix(folders[i], top)
 	}
-	slices.SortFunc(files, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
+	listing.Sort(files, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
 	slices.Sort(folders)
 	return files, folders, err
 }

@@ -3,9 +3,20 @@
 // [slices.SortFunc] adds a copy of its algorithm to the program for each struct type. Reports have many types, and need no speed.
 package listing
 
-import "sort"
+import (
+	"iter"
+	"slices"
+	"sort"
+)
 
-// Sort is [slices.SortFunc], with one copy of the algorithm for all types.
+// Sort is [slices.SortStableFunc], with one copy of the algorithm for all types.
 func Sort[Row any](rows []Row, compare func(a, b Row) int) {
-	sort.Slice(rows, func(i, j int) bool { return compare(rows[i], rows[j]) < 0 })
+	sort.SliceStable(rows, func(i, j int) bool { return compare(rows[i], rows[j]) < 0 })
+}
+
+// Sorted collects rows and sorts them like [Sort].
+func Sorted[Row any](all iter.Seq[Row], compare func(a, b Row) int) []Row {
+	rows := slices.Collect(all)
+	Sort(rows, compare)
+	return rows
 }

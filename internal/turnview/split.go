@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -165,7 +166,7 @@ func (f *SplitFinder) Find(logOf RecoveredLog) []SplitTransaction {
 			found = append(found, s)
 		}
 	}
-	slices.SortFunc(found, func(a, b SplitTransaction) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID)) })
+	listing.Sort(found, func(a, b SplitTransaction) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID)) })
 	return found
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -100,7 +101,7 @@ type nodeStart struct {
 
 // deploysOf returns the first start of each rollout, oldest first. A node that joins with a known release starts no rollout.
 func deploysOf(starts []nodeStart) (deploys []apitypes.Deploy) {
-	slices.SortFunc(starts, func(a, b nodeStart) int { return a.Time.Compare(b.Time) })
+	listing.Sort(starts, func(a, b nodeStart) int { return a.Time.Compare(b.Time) })
 	known := map[string]bool{}
 	for _, s := range starts {
 		if !s.joins || !known[s.Release] {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -68,7 +69,7 @@ func (c *Cluster) Faults(ctx context.Context) []apitypes.NodeFault {
 		})
 	}
 	asked.Wait()
-	slices.SortFunc(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
+	listing.Sort(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
 	return list
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -234,7 +235,7 @@ func (r *Reader) handlers() []apitypes.HandlerStatus {
 				apitypes.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
 		}
 	})
-	slices.SortFunc(list, func(a, b apitypes.HandlerStatus) int {
+	listing.Sort(list, func(a, b apitypes.HandlerStatus) int {
 		return cmp.Or(cmp.Compare(b.MeanMillis, a.MeanMillis), cmp.Compare(a.Kind+"/"+a.Method, b.Kind+"/"+b.Method))
 	})
 	return list

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/configfile"
+	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // CheckedFile is a configuration file with its mistakes.
@@ -54,7 +55,7 @@ func CheckSettings(name string, newTree TreeFunc) (*CheckedFile, error) {
 		})
 		valid = slices.Delete(valid, at, at+1)
 	}
-	slices.SortStableFunc(v.Problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
+	listing.Sort(v.Problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
 	return v, nil
 }
 
