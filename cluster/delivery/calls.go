@@ -2,13 +2,13 @@ package delivery
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,11 +74,7 @@ func poll(ctx context.Context, done func(context.Context) bool) bool {
 func gather[T any](n int, f func(i int) (T, error)) ([]T, []error) {
 	results := make([]T, n)
 	errs := make([]error, n)
-	var all sync.WaitGroup
-	for i := range n {
-		all.Go(func() { results[i], errs[i] = f(i) })
-	}
-	all.Wait()
+	sched.Limited(n, n, func(i int) { results[i], errs[i] = f(i) })
 	return results, errs
 }
 

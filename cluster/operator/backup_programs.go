@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -28,11 +28,7 @@ func (o *Operator) programs(ctx context.Context, t *topology) (distinct []*messa
 	})
 	listing.Sort(members, func(a, b apitypes.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
 	answers := make([]*messages.ProgramDescription, len(members))
-	var wait sync.WaitGroup
-	for i, m := range members {
-		wait.Go(func() { answers[i] = o.programOf(ctx, m.APIAddress) })
-	}
-	wait.Wait()
+	sched.Each(members, func(i int, m apitypes.MemberStatus) { answers[i] = o.programOf(ctx, m.APIAddress) })
 	var nodes [][]string
 	for i, answer := range answers {
 		at := slices.IndexFunc(distinct, func(p *messages.ProgramDescription) bool { return proto.Equal(p, answer) })

@@ -88,25 +88,14 @@ func (r *restore) awaitService(ctx context.Context, count int) error {
 func (r *restore) eachPartition(ctx context.Context, count int, do func(context.Context, uint64) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	next := make(chan uint64)
-	var wait sync.WaitGroup
-	for range min(r.cfg.Parallel, count) {
-		wait.Go(func() {
-			for p := range next {
-				if err := do(ctx, p); err != nil {
-					stop(err)
-				}
-			}
-		})
-	}
-	for p := uint64(1); p <= uint64(count) && ctx.Err() == nil; p++ {
-		select {
-		case next <- p:
-		case <-ctx.Done():
+	sched.Limited(count, r.cfg.Parallel, func(i int) {
+		if ctx.Err() != nil {
+			return
 		}
-	}
-	close(next)
-	wait.Wait()
+		if err := do(ctx, uint64(i+1)); err != nil {
+			stop(err)
+		}
+	})
 	return context.Cause(ctx)
 }
 

@@ -8,6 +8,7 @@ package timeline
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // reportPath is where a node serves its Report to the others.
@@ -88,21 +90,17 @@ func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events [
 // ask requests the reports of the other members.
 func (r *Reader) ask(ctx context.Context, others map[string]string) (reports []*Report, missing []string) {
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	for name, address := range others {
-		asking.Go(func() {
-			report := &Report{}
-			err := r.get(ctx, address, reportPath, report)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil || report.Node != name {
-				missing = append(missing, name)
-			} else {
-				reports = append(reports, report)
-			}
-		})
-	}
-	asking.Wait()
+	sched.Each(slices.Collect(maps.Keys(others)), func(_ int, name string) {
+		report := &Report{}
+		err := r.get(ctx, others[name], reportPath, report)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil || report.Node != name {
+			missing = append(missing, name)
+		} else {
+			reports = append(reports, report)
+		}
+	})
 	slices.Sort(missing)
 	return reports, missing
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -51,27 +52,22 @@ func (r *Reader) Routes() map[string]http.Handler {
 func (r *Reader) each(ctx context.Context, path string, own record, visit func(node string, part record)) []string {
 	visit(r.Own.cfg.Node, own)
 	missing := []string{}
+	others := r.Others()
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	places := make(chan struct{}, asksMax)
-	for _, m := range r.Others() {
-		places <- struct{}{}
-		asking.Go(func() {
-			defer func() { <-places }()
-			ctx, cancel := context.WithTimeout(ctx, askTimeout)
-			defer cancel()
-			var part record
-			err := r.Get(ctx, m.GetApiAddress(), path+ownSuffix, &part)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				missing = append(missing, m.GetName())
-			} else {
-				visit(m.GetName(), part)
-			}
-		})
-	}
-	asking.Wait()
+	sched.Limited(len(others), asksMax, func(i int) {
+		m := others[i]
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		var part record
+		err := r.Get(ctx, m.GetApiAddress(), path+ownSuffix, &part)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			missing = append(missing, m.GetName())
+		} else {
+			visit(m.GetName(), part)
+		}
+	})
 	slices.Sort(missing)
 	return missing
 }

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -16,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,20 +55,16 @@ var errStoppedByFault = errors.New("stopped by an injected fault")
 func (c *Cluster) Faults(ctx context.Context) []apitypes.NodeFault {
 	members := c.Table().GetMembers()
 	list := make([]apitypes.NodeFault, len(members))
-	var asked sync.WaitGroup
-	for i, m := range members {
-		asked.Go(func() {
-			list[i].Node = m.GetName()
-			now, err := c.faultsOf(ctx, m, "")
-			switch {
-			case err == nil:
-				list[i].Fault = now.nodeFault()
-			case c.Local != nil && !c.Local.Running(m.GetName()):
-				list[i].Fault = apitypes.FaultStop
-			}
-		})
-	}
-	asked.Wait()
+	sched.Each(members, func(i int, m *messages.Member) {
+		list[i].Node = m.GetName()
+		now, err := c.faultsOf(ctx, m, "")
+		switch {
+		case err == nil:
+			list[i].Fault = now.nodeFault()
+		case c.Local != nil && !c.Local.Running(m.GetName()):
+			list[i].Fault = apitypes.FaultStop
+		}
+	})
 	listing.Sort(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
 	return list
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // retryRequest is a runpb.RetryRequest.
@@ -202,13 +202,9 @@ func retryParked(ctx context.Context, r nodeapi.RunReader, kind string) (*cli.Re
 func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind string, batch []*nodeapi.RunInfo) error {
 	infos := make([]*nodeapi.RunInfo, len(batch))
 	errs := make([]error, len(batch))
-	var sent sync.WaitGroup
-	for i, listed := range batch {
-		sent.Go(func() {
-			infos[i], errs[i] = new(retryRequest).send(ctx, nodes, nodeapi.RunRef{Kind: kind, ID: listed.ID})
-		})
-	}
-	sent.Wait()
+	sched.Each(batch, func(i int, listed *nodeapi.RunInfo) {
+		infos[i], errs[i] = new(retryRequest).send(ctx, nodes, nodeapi.RunRef{Kind: kind, ID: listed.ID})
+	})
 	var first error
 	for i, err := range errs {
 		switch {

@@ -9,7 +9,6 @@ import (
 	"mime"
 	"net/http"
 	"strconv"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -19,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
@@ -218,11 +218,7 @@ func (b *Backup) releaseAll(ctx context.Context, m *messages.BackupRelease) (*me
 // forAllPartitions calls ask for all partitions at the same time.
 func forAllPartitions(partitions []uint64, ask func(uint64) *messages.HeldPartition) *messages.BackupHeld {
 	answer := &messages.BackupHeld{Partitions: make([]*messages.HeldPartition, len(partitions))}
-	var wait sync.WaitGroup
-	for i, p := range partitions {
-		wait.Go(func() { answer.Partitions[i] = ask(p) })
-	}
-	wait.Wait()
+	sched.Each(partitions, func(i int, p uint64) { answer.Partitions[i] = ask(p) })
 	return answer
 }
 

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"strconv"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -166,17 +166,13 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureS
 	}
 	answers := make([]messages.Erasures, last-first+1)
 	problems := make([]error, last-first+1)
-	var asked sync.WaitGroup
-	for i := range answers {
-		asked.Go(func() {
-			reply := e.Reader.Ask(r.Context(), &messages.Call{
-				Question:  &messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}},
-				Partition: first + uint64(i), Query: true, TimeoutMs: timeoutMs,
-			})
-			problems[i] = cmp.Or(actors.FromReply(reply), proto.Unmarshal(reply.GetPayload(), &answers[i]))
+	sched.Limited(len(answers), len(answers), func(i int) {
+		reply := e.Reader.Ask(r.Context(), &messages.Call{
+			Question:  &messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}},
+			Partition: first + uint64(i), Query: true, TimeoutMs: timeoutMs,
 		})
-	}
-	asked.Wait()
+		problems[i] = cmp.Or(actors.FromReply(reply), proto.Unmarshal(reply.GetPayload(), &answers[i]))
+	})
 	members, err := e.members(r.Context())
 	if err != nil {
 		return nil, httpio.NotReady(err.Error())

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -112,20 +112,13 @@ func (f *Failing) askAll(
 ) *apitypes.FailingView {
 	lists := make([]messages.FailingList, len(partitions))
 	problems := make([]error, len(partitions))
-	var asked sync.WaitGroup
-	for i, partition := range partitions {
-		asked.Go(func() {
-			reply := f.Reader.Ask(ctx, &messages.Call{
-				Question:  &messages.Question{Question: &messages.Question_Failing{Failing: ask}},
-				Partition: partition, Query: true, TimeoutMs: uint32(max(timeout.Milliseconds(), 1)),
-			})
-			problems[i] = actors.FromReply(reply)
-			if problems[i] == nil {
-				problems[i] = proto.Unmarshal(reply.GetPayload(), &lists[i])
-			}
+	sched.Each(partitions, func(i int, partition uint64) {
+		reply := f.Reader.Ask(ctx, &messages.Call{
+			Question:  &messages.Question{Question: &messages.Question_Failing{Failing: ask}},
+			Partition: partition, Query: true, TimeoutMs: uint32(max(timeout.Milliseconds(), 1)),
 		})
-	}
-	asked.Wait()
+		problems[i] = cmp.Or(actors.FromReply(reply), proto.Unmarshal(reply.GetPayload(), &lists[i]))
+	})
 	view := &apitypes.FailingView{Work: []apitypes.FailingWork{}}
 	var work []*messages.FailingWork
 	for i, partition := range partitions {

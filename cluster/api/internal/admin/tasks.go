@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -20,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,18 +82,14 @@ func (t *Tasks) serveCluster(r *http.Request) (any, *httpio.Problem) {
 	defer cancel()
 	lists := make([]*apitypes.TasksView, len(members))
 	problems := make([]error, len(members))
-	var asked sync.WaitGroup
-	for i, m := range members {
-		asked.Go(func() {
-			if m.GetName() == t.Names.Self() {
-				lists[i], problems[i] = t.Own(ctx, q)
-				return
-			}
-			lists[i] = &apitypes.TasksView{}
-			problems[i] = t.Get(ctx, m.GetApiAddress(), NodeTasksPath+"?"+values.Encode(), lists[i])
-		})
-	}
-	asked.Wait()
+	sched.Each(members, func(i int, m *messages.Member) {
+		if m.GetName() == t.Names.Self() {
+			lists[i], problems[i] = t.Own(ctx, q)
+			return
+		}
+		lists[i] = &apitypes.TasksView{}
+		problems[i] = t.Get(ctx, m.GetApiAddress(), NodeTasksPath+"?"+values.Encode(), lists[i])
+	})
 	view := &apitypes.TasksView{Tasks: []apitypes.TaskView{}, Counts: []apitypes.TaskCount{}}
 	for i, m := range members {
 		if problems[i] == nil {

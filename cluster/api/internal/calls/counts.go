@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,24 +54,17 @@ func (d *Descriptions) serveCounts(r *http.Request) (any, *httpio.Problem) {
 			view.Counts = append(view.Counts, apitypes.KindCount{Kind: kind})
 		}
 	}
-	slots := make(chan struct{}, kindsMax)
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
-	var all sync.WaitGroup
-	for i := range view.Counts {
-		slots <- struct{}{}
-		all.Go(func() {
-			defer func() { <-slots }()
-			c := &view.Counts[i]
-			s := &sample{reader: d.Reader, kind: c.Kind, prefix: values.Get("prefix"), timeout: timeout}
-			var err error
-			c.Count, c.Precision, err = s.count(ctx)
-			if err != nil {
-				cancel(err)
-			}
-		})
-	}
-	all.Wait()
+	sched.Limited(len(view.Counts), kindsMax, func(i int) {
+		c := &view.Counts[i]
+		s := &sample{reader: d.Reader, kind: c.Kind, prefix: values.Get("prefix"), timeout: timeout}
+		var err error
+		c.Count, c.Precision, err = s.count(ctx)
+		if err != nil {
+			cancel(err)
+		}
+	})
 	if err := context.Cause(ctx); err != nil {
 		return nil, httpio.DetailedProblem(err, d.Names)
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -148,14 +148,10 @@ func (ls *Lists) count(ctx context.Context, kind, status string, timeout time.Du
 // each calls do with 0 to n-1, a few at a time, and returns the first error.
 func each(n int, do func(i int) error) error {
 	errs := make([]error, min(n, readersMax))
-	var readers sync.WaitGroup
-	for first := range errs {
-		readers.Go(func() {
-			for i := first; i < n && errs[first] == nil; i += len(errs) {
-				errs[first] = do(i)
-			}
-		})
-	}
-	readers.Wait()
+	sched.Limited(len(errs), readersMax, func(first int) {
+		for i := first; i < n && errs[first] == nil; i += len(errs) {
+			errs[first] = do(i)
+		}
+	})
 	return cmp.Or(errs...)
 }
