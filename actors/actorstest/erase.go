@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,9 +36,7 @@ func erasedAnswer(r *messages.Reply) answer {
 	left.ReplyDropped = r.GetRejection() == nil
 	if !left.GetReplyDropped() {
 		left.Code = messages.Code_CODE_REJECTED
-		left.Rejection = &messages.Rejection{
-			Code: r.GetRejection().GetCode(), Message: "the reason was erased with an actor",
-		}
+		left.Rejection = &messages.Rejection{Code: r.GetRejection().GetCode(), Message: protocol.ErasedReason}
 	}
 	return answer{reply: left, erased: true}
 }

@@ -58,8 +58,8 @@ func (g *testGroup) upgrade(upgraded string, spawn func(func())) {
 	g.change(func(*messages.Assignment) {})
 }
 
-// A call to a kind that an upgrade adds moves the mastership to a node that serves it.
-func TestMasterTransfersForANewKind(t *testing.T) {
+// groupWithNewerSlave also returns the only node that serves coupons.
+func groupWithNewerSlave(t *testing.T) (*testGroup, string) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.until("a master", func() bool { return g.master() != nil })
 	newer := "A"
@@ -67,6 +67,12 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 		newer = "B"
 	}
 	g.upgrade(newer, func(func()) {})
+	return g, newer
+}
+
+// A call to a kind that an upgrade adds moves the mastership to a node that serves it.
+func TestMasterTransfersForANewKind(t *testing.T) {
+	g, newer := groupWithNewerSlave(t)
 	redemption := command(t, "x", "Redeem", 2, 1)
 	redemption.Kind = "coupon"
 	g.do(redemption)
@@ -103,13 +109,7 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 
 // A node that has just started is linked before its replica answers.
 func TestNewKindWaitsForAReplicaThatStarts(t *testing.T) {
-	g := newGroup(t, 3, 3, Limits{})
-	g.until("a master", func() bool { return g.master() != nil })
-	newer := "A"
-	if g.masterNode() == newer {
-		newer = "B"
-	}
-	g.upgrade(newer, func(func()) {})
+	g, newer := groupWithNewerSlave(t)
 	g.kill(newer)
 	g.ticks(60)
 	r := g.master()

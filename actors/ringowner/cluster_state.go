@@ -178,7 +178,7 @@ func (c *clusterState) lacksReplicas() bool {
 	}
 	for _, a := range c.table.GetAssignments() {
 		stay := 0
-		for _, r := range destination(a) {
+		for _, r := range protocol.Destination(a) {
 			if !gone[r.GetNodeId()] {
 				stay++
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -109,7 +110,7 @@ func (c *cluster) step(g *fakeGroup, table *messages.Table) {
 	}
 	a := table.Assignments[g.partition]
 	want := map[uint64]string{}
-	for _, r := range destination(a) {
+	for _, r := range protocol.Destination(a) {
 		want[r.ReplicaId] = r.NodeId
 	}
 	if len(g.outgoing) > 0 {

@@ -62,14 +62,6 @@ func (p *planner) eligible(newcomers bool) []*messages.Member {
 	return all
 }
 
-// destination returns a group's target, or its current replicas if it is not moving.
-func destination(a *messages.Assignment) []*messages.ReplicaAddress {
-	if len(a.GetTarget()) > 0 {
-		return a.GetTarget()
-	}
-	return a.GetReplicas()
-}
-
 // plan returns the goal. It is computed again if its inputs have changed.
 func (p *planner) plan() *goal {
 	holders := p.replicaHolders()
@@ -96,13 +88,13 @@ func (p *planner) plan() *goal {
 
 // planFor places the groups on members, starting from their current targets.
 func (p *planner) planFor(members []*messages.Member) ring.PlanResult {
-	return ring.PlanFrom(p.cluster.table, members, destination)
+	return ring.PlanFrom(p.cluster.table, members, protocol.Destination)
 }
 
 // reaches reports whether every group is at the goal.
 func (p *planner) reaches(g *goal) bool {
 	for i, a := range p.cluster.table.GetAssignments() {
-		if i >= len(g.nodes) || (!a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(destination(a)))) {
+		if i >= len(g.nodes) || (!a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(protocol.Destination(a)))) {
 			return false
 		}
 	}

@@ -1,5 +1,7 @@
 package apitypes
 
+import "github.com/ringmaster/ringmaster/internal/protocol"
+
 // NodeReport is the response of GET /v1/dashboard/node: what a node adds to the dashboards
 // of other nodes. Its figures count from the start of the node.
 type NodeReport struct {
@@ -35,11 +37,4 @@ type CallStats struct {
 }
 
 // Histogram counts values by size.
-type Histogram struct {
-	// Bounds are the upper limits of the buckets, in ascending order. Counts has the number
-	// of values up to each bound, including smaller ones.
-	Bounds []float64 `json:"bounds,omitempty"`
-	Counts []uint64  `json:"counts,omitempty"`
-	Count  uint64    `json:"count"`
-	Sum    float64   `json:"sum"`
-}
+type Histogram = protocol.Histogram

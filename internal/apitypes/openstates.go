@@ -44,7 +44,7 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	states := []OpenState{}
 	if table.GetRestoring() != 0 {
 		s := OpenState{
-			Kind: OpenRestore, Since: TimeOf(table.GetRestoring()),
+			Kind: OpenRestore, Since: protocol.TimeOf(table.GetRestoring()),
 			EndedBy: []string{"ringmaster restore PATH", "ringmaster restore --abort"},
 			Text:    fmt.Sprintf("the cluster is closed to clients: backup %s is being restored", table.GetRestoredBackup()),
 		}
@@ -55,7 +55,7 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	}
 	if p := table.GetPausedWork(); p != nil {
 		states = append(states, OpenState{
-			Kind: OpenPaused, Since: TimeOf(p.GetSince()), EndedBy: []string{"ringmaster resume"},
+			Kind: OpenPaused, Since: protocol.TimeOf(p.GetSince()), EndedBy: []string{"ringmaster resume"},
 			Text: protocol.ListPauseClasses(p.GetClasses()) + " are paused", Work: p.GetClasses(),
 		})
 	}
@@ -81,7 +81,7 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	}
 	for _, s := range table.GetStandings() {
 		name := ring.NameOf(table, s.GetNodeId())
-		open := OpenState{Kind: StandingName(s.GetState()), Node: name, Since: TimeOf(s.GetSince())}
+		open := OpenState{Kind: StandingName(s.GetState()), Node: name, Since: protocol.TimeOf(s.GetSince())}
 		switch s.GetState() {
 		case messages.StandingState_STANDING_STATE_DRAINED:
 			open.Text = name + " is drained: it has no masterships"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,12 +54,12 @@ func PlanOf(node string, table *messages.Table, view *messages.OwnerView) PlanVi
 	goals := make(map[uint64][]*messages.ReplicaAddress)
 	for _, a := range view.GetPlan() {
 		from := ring.ReplicasOf(table, a.GetPartition())
-		move := changeOf(table, from, goalOf(a))
+		move := changeOf(table, from, protocol.Destination(a))
 		move.Partition = a.GetPartition()
 		move.Reason = a.GetReason()
 		v.Copies += len(move.Added)
 		v.Moves = append(v.Moves, move)
-		goals[a.GetPartition()] = goalOf(a)
+		goals[a.GetPartition()] = protocol.Destination(a)
 	}
 	for _, m := range view.GetMoves() {
 		if m.GetSince() != 0 {
@@ -117,7 +118,7 @@ func planNodes(table *messages.Table, goals map[uint64][]*messages.ReplicaAddres
 		add(a.GetReplicas(), func(n *PlanNode) *int { return &n.CopiesBefore }, func(n *PlanNode) *int { return &n.MastersBefore })
 		goal, moves := goals[a.GetPartition()]
 		if !moves {
-			goal = goalOf(a)
+			goal = protocol.Destination(a)
 		}
 		add(goal, func(n *PlanNode) *int { return &n.CopiesAfter }, func(n *PlanNode) *int { return &n.MastersAfter })
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -144,22 +145,14 @@ func ApprovedOf(table *messages.Table) *ApprovedStatus {
 	if plan == nil {
 		return nil
 	}
-	out := &ApprovedStatus{ID: plan.GetId(), Since: TimeOf(plan.GetSince()), Partitions: len(plan.GetAssignments())}
+	out := &ApprovedStatus{ID: plan.GetId(), Since: protocol.TimeOf(plan.GetSince()), Partitions: len(plan.GetAssignments())}
 	for _, wanted := range plan.GetAssignments() {
 		if at := wanted.GetPartition(); at < uint64(len(table.GetAssignments())) && len(table.GetAssignments()[at].GetTarget()) == 0 &&
-			!sameNodes(table.GetAssignments()[at].GetReplicas(), goalOf(wanted)) {
+			!sameNodes(table.GetAssignments()[at].GetReplicas(), protocol.Destination(wanted)) {
 			out.Waiting++
 		}
 	}
 	return out
-}
-
-// goalOf returns the final replicas of an assignment.
-func goalOf(a *messages.Assignment) []*messages.ReplicaAddress {
-	if len(a.GetTarget()) > 0 {
-		return a.GetTarget()
-	}
-	return a.GetReplicas()
 }
 
 func sameNodes(a, b []*messages.ReplicaAddress) bool {
@@ -172,7 +165,7 @@ func moveOf(table *messages.Table, m *messages.OwnerMove) MoveView {
 	v.Partition = m.GetPartition()
 	v.Reason = m.GetReason()
 	v.Step = m.GetStep()
-	v.Since = TimeOf(m.GetSince())
+	v.Since = protocol.TimeOf(m.GetSince())
 	v.Group = ring.GroupOf(table, v.Partition)
 	nodes := map[uint64]string{}
 	for _, r := range m.GetTo() {

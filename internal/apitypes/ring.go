@@ -3,7 +3,6 @@ package apitypes
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/listing"
@@ -94,12 +93,4 @@ func NamesOf(table *messages.Table, replicas []*messages.ReplicaAddress) []strin
 		names = append(names, ring.NameOf(table, r.GetNodeId()))
 	}
 	return names
-}
-
-// TimeOf converts a time of the ring's table; 0 means none.
-func TimeOf(nanos int64) time.Time {
-	if nanos == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, nanos).UTC()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -146,7 +147,7 @@ func Join(periods []Period) (joined []Period) {
 // Gaps returns the newest gaps of a chain, oldest first.
 func Gaps(p *messages.ArchiveProgress) (gaps []backups.Gap) {
 	for _, g := range p.GetGaps() {
-		gaps = append(gaps, backups.Gap{Number: g.GetNumber(), From: timeOf(g.GetFrom()), To: timeOf(g.GetTo())})
+		gaps = append(gaps, backups.Gap{Number: g.GetNumber(), From: protocol.TimeOf(g.GetFrom()), To: protocol.TimeOf(g.GetTo())})
 	}
 	return gaps
 }

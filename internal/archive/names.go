@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -99,18 +100,11 @@ type Object struct {
 	temporary bool
 }
 
-func timeOf(nanos int64) time.Time {
-	if nanos == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, nanos).UTC()
-}
-
 func (c Chain) hourKey(t time.Time) string { return path.Join(c.Name(), t.UTC().Format(hourLayout)) }
 
 // keyOf returns the key of a segment. The digest of its header separates segments with equal times.
 func keyOf(h *messages.ArchiveHeader, digest []byte) string {
-	at := timeOf(h.GetTime())
+	at := protocol.TimeOf(h.GetTime())
 	mark := ""
 	if h.GetErases() {
 		mark = erasesMark
@@ -140,7 +134,7 @@ func objectsIn(ctx context.Context, s Store, hour string) (objects []Object, err
 		}
 		at, timeErr := time.Parse(segmentLayout, m[1])
 		if oldest, err := strconv.ParseInt(m[2], 10, 64); err == nil && timeErr == nil {
-			objects = append(objects, Object{f, at, timeOf(oldest), m[3] != "", m[4] != ""})
+			objects = append(objects, Object{f, at, protocol.TimeOf(oldest), m[3] != "", m[4] != ""})
 		}
 	}
 	return objects, err

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,12 +63,12 @@ func Running(p *messages.ArchiveProgress) bool {
 
 // Complete returns the time up to which all partitions are archived; zero if one has no segment yet.
 func Complete(p *messages.ArchiveProgress) time.Time {
-	return timeOf(least(p, (*messages.ArchivePosition).GetComplete))
+	return protocol.TimeOf(least(p, (*messages.ArchivePosition).GetComplete))
 }
 
 // NeededFrom returns the time of the oldest segment that a backup may need if it begins now.
 func NeededFrom(p *messages.ArchiveProgress) time.Time {
-	return timeOf(least(p, (*messages.ArchivePosition).GetSegment))
+	return protocol.TimeOf(least(p, (*messages.ArchivePosition).GetSegment))
 }
 
 // NewestSegment returns the time of the newest segment that a progress has recorded.

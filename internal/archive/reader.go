@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -120,7 +121,7 @@ func (r *Reader) Start(ctx context.Context, after map[uint64]uint64, near time.T
 		}
 		for partition, index := range open {
 			if p := positionOf(h.GetProgress(), partition); p != nil && p.GetIndex() <= index {
-				start = slices.MinFunc([]time.Time{start, timeOf(p.GetSegment())}, time.Time.Compare)
+				start = slices.MinFunc([]time.Time{start, protocol.TimeOf(p.GetSegment())}, time.Time.Compare)
 				delete(open, partition)
 			}
 		}

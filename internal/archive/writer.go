@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,7 +47,7 @@ func (w *Writer) Due(p *messages.ArchiveProgress, now time.Time) bool {
 
 // due counts intervals from midnight, so that all nodes write together. A time in the future is from a wrong clock.
 func (w *Writer) due(position *messages.ArchivePosition, now time.Time) bool {
-	complete := timeOf(position.GetComplete())
+	complete := protocol.TimeOf(position.GetComplete())
 	return !continues(position) || position.GetMissing() != 0 || complete.Before(now.Truncate(w.Every)) || complete.After(now.Add(w.Every))
 }
 
@@ -62,7 +63,7 @@ func (w *Writer) Review(p *messages.ArchiveProgress, logs []*messages.CommittedL
 					position.Missing = 0
 				case position.GetMissing() == 0:
 					position.Missing = now.UnixNano()
-				case now.Sub(timeOf(position.GetMissing())).Abs() > lostAfter:
+				case now.Sub(protocol.TimeOf(position.GetMissing())).Abs() > lostAfter:
 					lose(p, position)
 				}
 			})

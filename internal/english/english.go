@@ -32,3 +32,6 @@ func List(items []string, most int) string {
 	}
 	return strings.Join(items, "")
 }
+
+// Nodes is [List] for the names of nodes.
+func Nodes(names []string) string { return List(names, 4) }

@@ -15,6 +15,9 @@ const ErasuresPath = "/v1/erasures"
 // EraseMethod is the method of a call that deletes its actor and erases it too.
 const EraseMethod = "erase"
 
+// ErasedReason replaces the message of a rejection. Its code stays, because programs need it.
+const ErasedReason = "the reason was erased with an actor"
+
 // ErasureRequest names the actor to erase. It is the body, so that logs of URLs do not get the key.
 type ErasureRequest struct {
 	Kind string `json:"kind"`
@@ -80,13 +83,13 @@ type ErasureMember struct {
 
 // Add adds the answer of a partition.
 func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []ErasureMember) {
-	p := ErasurePartition{Partition: partition, Newest: timeOf(e.GetNewest()), Nodes: []ErasureNode{}}
+	p := ErasurePartition{Partition: partition, Newest: TimeOf(e.GetNewest()), Nodes: []ErasureNode{}}
 	if p.Newest.After(s.Newest) {
 		s.Newest = p.Newest
 	}
 	for _, send := range e.GetSends() {
 		p.TopicSends = p.TopicSends || send.GetOfTopics()
-		if since := timeOf(send.GetSince()); p.SendsSince.IsZero() || since.Before(p.SendsSince) {
+		if since := TimeOf(send.GetSince()); p.SendsSince.IsZero() || since.Before(p.SendsSince) {
 			p.SendsSince = since
 		}
 	}
@@ -99,7 +102,7 @@ func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []Er
 			purged = all[i].GetPurged()
 		}
 		if purged < e.GetNewest() {
-			p.Nodes = append(p.Nodes, ErasureNode{Name: m.Name, Down: m.Down, Purged: timeOf(purged)})
+			p.Nodes = append(p.Nodes, ErasureNode{Name: m.Name, Down: m.Down, Purged: TimeOf(purged)})
 		}
 	}
 	if len(p.Nodes) > 0 || !p.SendsSince.IsZero() {
@@ -107,7 +110,8 @@ func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []Er
 	}
 }
 
-func timeOf(nanoseconds int64) time.Time {
+// TimeOf converts a time of a message; 0 means none.
+func TimeOf(nanoseconds int64) time.Time {
 	if nanoseconds == 0 {
 		return time.Time{}
 	}

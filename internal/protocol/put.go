@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"hash/fnv"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -51,4 +52,15 @@ func putResult(t *messages.Turn) *messages.PutResult {
 // own, such as repairs, expiries and deletions.
 func IsHandler(method string) bool {
 	return method != "" && method != EraseMethod && method != "delete" && !strings.ContainsAny(method, " (")
+}
+
+// GetByScan is the Get of an actors.Buckets whose scanned values stay valid.
+func GetByScan(
+	scan func(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error, bucket string, key []byte,
+) (value []byte, found bool, err error) {
+	err = scan(bucket, key, append(slices.Clip(key), 0), false, func(_, v []byte) bool {
+		value, found = v, true
+		return false
+	})
+	return value, found, err
 }

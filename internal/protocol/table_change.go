@@ -109,3 +109,11 @@ func checksumOf(table *messages.Table) uint64 {
 	b, _ := proto.MarshalOptions{Deterministic: true}.Marshal(table) // it was decoded, so it can be encoded
 	return xxhash.Sum64(b)
 }
+
+// Destination returns a group's target, or its current replicas if it is not moving.
+func Destination(a *messages.Assignment) []*messages.ReplicaAddress {
+	if len(a.GetTarget()) > 0 {
+		return a.GetTarget()
+	}
+	return a.GetReplicas()
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -33,11 +34,7 @@ func compareEntries(a, b *runpb.JournalEntry) int {
 
 // Get implements actors.Buckets.
 func (b *buckets) Get(bucket string, key []byte) (value []byte, found bool, err error) {
-	err = b.Scan(bucket, key, append(slices.Clip(key), 0), false, func(_, v []byte) bool {
-		value, found = v, true
-		return false
-	})
-	return value, found, err
+	return protocol.GetByScan(b.Scan, bucket, key)
 }
 
 // Scan implements actors.Buckets.

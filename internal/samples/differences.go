@@ -179,7 +179,8 @@ func (p *Program) request(kind, method string) protoreflect.MessageType {
 
 // RequestJSON returns the whole request of a turn; nil if the program cannot decode it.
 func (p *Program) RequestJSON(s *messages.TurnSample) json.RawMessage {
-	return schema.JSONOf(p.request(s.GetKind(), s.GetMethod()), s.GetPayload())
+	_, text := schema.Readable(p.request(s.GetKind(), s.GetMethod()), s.GetPayload(), protojson.MarshalOptions{})
+	return text
 }
 
 // Request describes the request of a turn in one line.

@@ -1,12 +1,12 @@
 package schema
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // Most stored data has only numbers. Events also have the full name of their type, and timers and
@@ -21,13 +21,9 @@ func (c *comparison) lostNames() {
 			lost = append(lost, string(name))
 		}
 	}
-	shown := strings.Join(lost[:min(len(lost), shownMax)], ", ")
-	if len(lost) > shownMax {
-		shown += fmt.Sprintf(" and %d more", len(lost)-shownMax)
-	}
 	if len(lost) > 0 {
 		c.note("messages are renamed or removed: %s. Stored events and Any fields keep the old name, and cannot be read as the new type",
-			shown)
+			english.List(lost, shownMax))
 	}
 }
 

@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -34,17 +36,22 @@ func TextOf(t protoreflect.MessageType, encoded []byte) string {
 	return "{" + rawText(encoded) + "}"
 }
 
-// JSONOf returns all of an encoded message as JSON; nil if it has no such form.
-func JSONOf(t protoreflect.MessageType, encoded []byte) []byte {
-	m := decode(t, encoded)
-	if m == nil {
-		return nil
+// Readable returns a message and all of it as JSON without spaces, as far as they exist. The type may be nil.
+func Readable(t protoreflect.MessageType, encoded []byte, format protojson.MarshalOptions) (proto.Message, []byte) {
+	if t == nil {
+		return nil, nil
 	}
-	text, err := protojson.MarshalOptions{AllowPartial: true}.Marshal(m)
-	if err != nil {
-		return nil
+	m := t.New().Interface()
+	if (proto.UnmarshalOptions{AllowPartial: true, Resolver: format.Resolver}).Unmarshal(encoded, m) != nil {
+		return nil, nil
 	}
-	return text
+	format.AllowPartial = true
+	loose, err := format.Marshal(m)
+	var compact bytes.Buffer
+	if err != nil || json.Compact(&compact, loose) != nil {
+		return m, nil
+	}
+	return m, compact.Bytes()
 }
 
 // Clip cuts a text after a number of bytes, and marks the cut.

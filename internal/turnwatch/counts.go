@@ -117,17 +117,9 @@ func (m *Method) Turns(c Cause) (counts [Outcomes]uint64) {
 	return counts
 }
 
-// Histogram has durations in seconds. Counts has the number up to each bound.
-type Histogram struct {
-	Bounds []float64
-	Counts []uint64
-	Count  uint64
-	Sum    float64
-}
-
 // Seconds returns the durations of the handler.
-func (m *Method) Seconds() Histogram {
-	h := Histogram{Sum: time.Duration(m.nanos.Load()).Seconds()}
+func (m *Method) Seconds() protocol.Histogram {
+	h := protocol.Histogram{Sum: time.Duration(m.nanos.Load()).Seconds()}
 	for i := range boundCount {
 		h.Count += m.durations[i].Load()
 		h.Bounds = append(h.Bounds, (firstBound << i).Seconds())

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,11 +75,7 @@ func (s *SampledStore) check(bucket string, from, to []byte) error {
 
 // Get implements [Store].
 func (s *SampledStore) Get(bucket string, key []byte) (value []byte, found bool, err error) {
-	err = s.Scan(bucket, key, KeyAfter(key), false, func(_, v []byte) bool {
-		value, found = v, true
-		return false
-	})
-	return value, found, err
+	return protocol.GetByScan(s.Scan, bucket, key)
 }
 
 // Scan implements [Store].

@@ -67,8 +67,7 @@ func TurnStats(node *turnwatch.Node) (list []apitypes.CallStats) {
 			}
 		}
 		if len(results) > 0 {
-			seconds := apitypes.Histogram(m.Seconds())
-			list = append(list, apitypes.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: results, Seconds: seconds})
+			list = append(list, apitypes.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: results, Seconds: m.Seconds()})
 		}
 	}
 	return list

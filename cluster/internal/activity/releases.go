@@ -16,9 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
-// nodesShown limits the nodes in an error.
-const nodesShown = 4
-
 // release is the sum of the nodes' records of a release.
 type release struct {
 	apitypes.ReleaseView
@@ -71,7 +68,7 @@ func (r *Reader) releases(ctx context.Context, older, newer string) (*apitypes.R
 		if name != "" && all[name] == nil {
 			text := fmt.Sprintf("the nodes have no record of the release %.80q, only of %s", name, strings.Join(names, ", "))
 			if len(missing) > 0 {
-				text += "; " + english.List(missing, nodesShown) + " did not answer"
+				text += "; " + english.Nodes(missing) + " did not answer"
 			}
 			return nil, &actors.Error{Code: actors.CodeNotFound, Message: text}
 		}

@@ -8,10 +8,7 @@ import (
 
 // Usage returns the fsync times of a store and the memory of the process, for the dashboard.
 func Usage(store Store) (fsync apitypes.Histogram, memoryBytes uint64) {
-	sync := store.Metrics().SyncSeconds
 	sample := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(sample)
-	return apitypes.Histogram{
-		Bounds: sync.Bounds, Counts: sync.Counts, Count: sync.Count, Sum: sync.Sum,
-	}, sample[0].Value.Uint64() - sample[1].Value.Uint64()
+	return apitypes.Histogram(store.Metrics().SyncSeconds), sample[0].Value.Uint64() - sample[1].Value.Uint64()
 }

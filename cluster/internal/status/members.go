@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -81,14 +82,14 @@ func addTableEntry(m *apitypes.MemberStatus, table *messages.Table) {
 	for _, s := range table.GetStandings() {
 		if s.GetNodeId() == m.NodeID {
 			m.Standing = apitypes.StandingName(s.GetState())
-			m.StandingSince = timeOf(s.GetSince())
+			m.StandingSince = protocol.TimeOf(s.GetSince())
 			m.StandingReason = s.GetReason()
 		}
 	}
 	for _, f := range table.GetFormer() {
 		if f.GetNodeId() == m.NodeID {
 			m.Standing = apitypes.StandingFormer
-			m.StandingSince = timeOf(f.GetSince())
+			m.StandingSince = protocol.TimeOf(f.GetSince())
 			m.StandingReason = f.GetReason()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +32,7 @@ func (r *Reader) partitions(s *node.Status, table *messages.Table) []apitypes.Pa
 		if a := ring.AssignmentOf(table, id); len(a.GetTarget()) > 0 {
 			p.Target = apitypes.NamesOf(table, a.GetTarget())
 			p.MoveReason = a.GetReason()
-			p.MoveSince = timeOf(a.GetSince())
+			p.MoveSince = protocol.TimeOf(a.GetSince())
 		}
 		if report := reports[id]; report != nil {
 			r.addReport(&p, report, table)

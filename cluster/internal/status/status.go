@@ -175,7 +175,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	}
 	for _, f := range table.GetFormer() {
 		status.Former = append(status.Former,
-			apitypes.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
+			apitypes.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: protocol.TimeOf(f.GetSince()), Reason: f.GetReason()})
 	}
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
@@ -239,12 +239,4 @@ func (r *Reader) handlers() []apitypes.HandlerStatus {
 		return cmp.Or(cmp.Compare(b.MeanMillis, a.MeanMillis), cmp.Compare(a.Kind+"/"+a.Method, b.Kind+"/"+b.Method))
 	})
 	return list
-}
-
-// timeOf converts a time of the table; 0 is the zero time.
-func timeOf(nanos int64) time.Time {
-	if nanos == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, nanos).UTC()
 }

@@ -1,8 +1,6 @@
 package actordata
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -42,19 +40,7 @@ func (t *Types) toText(mt protoreflect.MessageType, data []byte) text {
 
 // readable returns a message and its JSON form without spaces, as far as they exist.
 func (t *Types) readable(mt protoreflect.MessageType, data []byte) (proto.Message, []byte) {
-	if mt == nil {
-		return nil, nil
-	}
-	m := mt.New().Interface()
-	if (proto.UnmarshalOptions{AllowPartial: true, Resolver: t.dynamic}).Unmarshal(data, m) != nil {
-		return nil, nil
-	}
-	loose, err := protojson.MarshalOptions{AllowPartial: true, EmitDefaultValues: true, Resolver: t.dynamic}.Marshal(m)
-	var compact bytes.Buffer
-	if err != nil || json.Compact(&compact, loose) != nil {
-		return m, nil
-	}
-	return m, compact.Bytes()
+	return schema.Readable(mt, data, protojson.MarshalOptions{EmitDefaultValues: true, Resolver: t.dynamic})
 }
 
 // fromText returns the encoding of a message.

@@ -18,9 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
-// nodesShown limits the nodes that are listed for a release.
-const nodesShown = 4
-
 // Releases returns the command 'releases'.
 func Releases(env *cli.Env) *cobra.Command {
 	var v cli.View
@@ -54,7 +51,7 @@ handlers.`,
 func comparisonText(p *term.Page, v *apitypes.ReleasesView) {
 	var rows [][]string
 	for _, r := range v.Releases {
-		nodes := cmp.Or(english.List(r.Nodes, nodesShown), "none for "+term.Ago(r.Ended))
+		nodes := cmp.Or(english.Nodes(r.Nodes), "none for "+term.Ago(r.Ended))
 		rows = append(rows, []string{
 			term.Printable(r.Name), term.Ago(r.Started) + " ago", nodes, term.Thousands(int64(r.Turns)), percent(r.Failed, r.Turns),
 		})
@@ -66,7 +63,7 @@ func comparisonText(p *term.Page, v *apitypes.ReleasesView) {
 		methodsTable(p, v)
 	}
 	if len(v.Missing) > 0 {
-		p.Linef("the figures lack %s, which did not answer", english.List(v.Missing, nodesShown))
+		p.Linef("the figures lack %s, which did not answer", english.Nodes(v.Missing))
 	}
 }
 
@@ -116,7 +113,7 @@ func (o *overview) releasesText(p *term.Page) {
 	names := slices.Sorted(maps.Keys(nodes))
 	if len(names) > 1 {
 		for i, name := range names {
-			names[i] = cmp.Or(name, "unknown") + " on " + english.List(nodes[name], nodesShown)
+			names[i] = cmp.Or(name, "unknown") + " on " + english.Nodes(nodes[name])
 		}
 		p.Wrapped("  releases: ", "    ", term.Printable(strings.Join(names, "; "))+"; compare them with 'ringmaster releases'")
 	} else if name := cmp.Or(names...); name != "" {

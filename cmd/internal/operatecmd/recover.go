@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 )
 
@@ -178,10 +180,7 @@ func recoverViewOf(p *operator.RecoverPlan) *recoverView {
 		for i, c := range r.Copies {
 			one := recoverReplica{
 				Node: r.Names[i], Replica: c.GetReplicaId(), Term: c.GetTerm(), LastTerm: c.GetLastTerm(), LastIndex: c.GetLastIndex(),
-				Commit: c.GetCommit(), Failure: c.GetFailure(),
-			}
-			if c.GetLastTime() > 0 {
-				one.LastTime = time.Unix(0, c.GetLastTime()).UTC()
+				Commit: c.GetCommit(), Failure: c.GetFailure(), LastTime: protocol.TimeOf(c.GetLastTime()),
 			}
 			part.Replicas = append(part.Replicas, one)
 		}
@@ -321,12 +320,7 @@ func (v *recoverView) withoutReplica() []uint64 {
 	return gone
 }
 
-func orNone(names []string) string {
-	if len(names) == 0 {
-		return "none"
-	}
-	return strings.Join(names, ", ")
-}
+func orNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }
 
 func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm string) error {
 	p, err := operate(ctx, env, r, func(ctx context.Context, o *operator.Operator) (*operator.RecoverPlan, error) {

@@ -34,11 +34,7 @@ func (b Buckets) Each(visit func(bucket string, key, value []byte) bool) error {
 
 // Get implements actors.Buckets.
 func (b Buckets) Get(bucket string, key []byte) (value []byte, found bool, err error) {
-	err = b.Scan(bucket, key, append(slices.Clip(key), 0), false, func(_, v []byte) bool {
-		value, found = v, true
-		return false
-	})
-	return value, found, err
+	return protocol.GetByScan(b.Scan, bucket, key)
 }
 
 // Scan implements actors.Buckets.

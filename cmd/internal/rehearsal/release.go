@@ -37,7 +37,6 @@ func (r *Rehearsal) programs() (p programs, err error) {
 		p.undescribed = []string{"an earlier release of Ringmaster made the backup"}
 	}
 	for _, d := range r.Manifest.GetPrograms() {
-		const nodesShown = 3
 		problem := d.GetProblem()
 		if old, err := schema.Load(d); err != nil {
 			problem = err.Error()
@@ -45,7 +44,7 @@ func (r *Rehearsal) programs() (p programs, err error) {
 			p.old = append(p.old, old)
 			continue
 		}
-		p.undescribed = append(p.undescribed, fmt.Sprintf("%s: %s", english.List(d.GetNodes(), nodesShown), problem))
+		p.undescribed = append(p.undescribed, fmt.Sprintf("%s: %s", english.Nodes(d.GetNodes()), problem))
 	}
 	return p, err
 }

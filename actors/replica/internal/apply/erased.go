@@ -6,6 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -119,9 +120,6 @@ func (e *Erased) Forget(index uint64) {
 	}
 }
 
-// erasedRejection replaces the message of a rejection. Its code stays, because programs need it.
-const erasedRejection = "the reason was erased with an actor"
-
 // Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
 	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.upTo(a.Actor, a.Rejection) {
@@ -129,7 +127,7 @@ func (e *Erased) Answer(a *Answer) *Answer {
 	}
 	left := &Answer{Sequence: a.Sequence, Index: a.Index, Method: a.Method, Actor: noActor, Erased: true, Dropped: true}
 	if a.Rejection != nil {
-		left.Rejection = &messages.Rejection{Code: a.Rejection.GetCode(), Message: erasedRejection, Abort: a.Rejection.GetAbort()}
+		left.Rejection = &messages.Rejection{Code: a.Rejection.GetCode(), Message: protocol.ErasedReason, Abort: a.Rejection.GetAbort()}
 	}
 	return left
 }

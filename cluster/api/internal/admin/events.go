@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -186,7 +187,7 @@ func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *apitypes
 		Partition: e.Partition, Others: uint64(e.GetOthers()), Node: e.GetNode(), Text: e.GetText(),
 	}
 	if e.GetTime() != 0 {
-		v.Time = apitypes.TimeOf(e.GetTime())
+		v.Time = protocol.TimeOf(e.GetTime())
 	}
 	if !f.matches(v.InTimeline()) {
 		return nil
