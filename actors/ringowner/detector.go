@@ -107,17 +107,21 @@ func (d *detector) reporting(id string) bool {
 	return c != nil && c.reportedAt != 0 && d.now-c.reportedAt <= int64(d.cfg.Limits.ReportAge)
 }
 
-// silentFor is how long a member has not reported, at most since this node became owner. After a suspension of
-// this node, members get ReportAge to report again before their earlier silence counts.
-func (d *detector) silentFor(id string) time.Duration {
-	from := d.activeSince
+// sinceReport is how long a member has not reported, at most since this node became owner.
+func (d *detector) sinceReport(id string) time.Duration {
 	if c := d.contacts[id]; c != nil && c.reportedAt != 0 {
-		from = c.reportedAt
+		return time.Duration(d.now - c.reportedAt)
 	}
-	if d.now-d.resumedAt <= int64(d.cfg.Limits.ReportAge) {
-		from = max(from, d.resumedAt)
+	return time.Duration(d.now - d.activeSince)
+}
+
+// silentFor is sinceReport for decisions. After a suspension of this node, members get ReportAge to report again before
+// their earlier silence counts.
+func (d *detector) silentFor(id string) time.Duration {
+	if awake := time.Duration(d.now - d.resumedAt); awake <= d.cfg.Limits.ReportAge {
+		return min(awake, d.sinceReport(id))
 	}
-	return time.Duration(d.now - from)
+	return d.sinceReport(id)
 }
 
 // awayAfter is how long masterships and splits wait for a silent member before they continue

@@ -41,6 +41,25 @@ func TestSilentMemberDelaysOnlyUnsafeMoves(t *testing.T) {
 	c.settled(300)
 }
 
+// The owner decides nothing about a silent member right after its own suspension, but operators see the whole silence.
+func TestSuspendedOwnerShowsTheWholeSilence(t *testing.T) {
+	c := newCluster(t, 1, ring.NewTable("cluster", nodes("a", "b", "c", "d", "e"), 32, 3), func(cfg *Config) {
+		cfg.Limits.JoinStable = 5 * time.Second
+	})
+	c.seconds(3)
+	c.nodes["e"].down = true
+	stopped := c.now
+	c.join("f")
+	c.seconds(120)
+	c.now += int64(10 * time.Second)
+	c.seconds(1)
+	waits := c.ask().GetWaits()
+	got, err := time.ParseDuration(strings.TrimPrefix(waits, "name-e has not reported for "))
+	if want := time.Duration(c.now - stopped); err != nil || (got-want).Abs() > 2*time.Second {
+		t.Errorf("moves wait because %q, want a silence of %v", waits, want)
+	}
+}
+
 func TestUnsafeMoves(t *testing.T) {
 	for _, test := range []struct{ from, to, silent, want string }{
 		{"abc", "abx", "d", ""},

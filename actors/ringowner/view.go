@@ -39,7 +39,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 	}
 	steps := o.planner.dueSteps()
 	if id := o.planner.allWaitFor(steps); id != "" && v.GetWaits() == "" {
-		v.Waits = fmt.Sprintf("%s has not reported for %v", o.cluster.name(id), o.cluster.silentFor(id).Round(time.Second))
+		v.Waits = fmt.Sprintf("%s has not reported for %v", o.cluster.name(id), o.cluster.sinceReport(id).Round(time.Second))
 	}
 	for _, s := range steps {
 		if s.reorder || len(v.GetMoves()) >= movesShown {

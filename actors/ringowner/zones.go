@@ -41,7 +41,7 @@ func (c *clusterState) outageGrace(id string) time.Duration {
 		return 0
 	}
 	after := c.cfg.Limits.ReplaceAfter
-	silent := c.silentFor(id)
+	silent := c.sinceReport(id)
 	ended := time.Duration(c.now - last)
 	left := outageFactor*after - silent
 	if ended > c.cfg.Limits.Interval {
@@ -78,7 +78,7 @@ func (c *clusterState) zoneAdvice() (all []string) {
 func (c *clusterState) addOutages(v *messages.ClusterHealth) {
 	for _, m := range v.GetMembers() {
 		if grace := c.outageGrace(m.GetNodeId()); grace > 0 {
-			m.RebuildInMs = uint64(max(grace, c.cfg.Limits.ReplaceAfter-c.silentFor(m.GetNodeId())).Milliseconds())
+			m.RebuildInMs = uint64(max(grace, c.cfg.Limits.ReplaceAfter-c.sinceReport(m.GetNodeId())).Milliseconds())
 		}
 	}
 }
