@@ -188,7 +188,7 @@ func TestUndoByRelease(t *testing.T) {
 	s.expectOf(points(true), undoDebt, 9, "cannot compare 1 turn.*no points: -4711")
 	s.expect(`actor erase points/secret --yes`, 0)
 	s.expect(`actor erase points/debtor --yes`, 0)
-	if said := s.expectOf(points(true), undoDebt, 9, "cannot compare 1 turn.*was erased"); strings.Contains(said, "no points") {
+	if said := s.expectOf(points(true), undoDebt, 5, "found no change"); strings.Contains(said, "no points") {
 		t.Errorf("the output has the data of an erased actor:\n%s", said)
 	}
 	s.expectOf(fixed, "actor undo points --release v1 --if-different --yes", 9, "cannot compare 1 turn.*actors.KeepInputs")

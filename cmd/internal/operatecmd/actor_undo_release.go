@@ -39,13 +39,51 @@ type releaseFilter struct {
 type releaseCounts struct {
 	// byRelease counts them. An unknown release has the name "".
 	byRelease map[string]int
-	// compared and incomparable count the selected release's turns that did and did not run again.
-	compared, incomparable int
+	// compared counts the selected release's turns that ran again.
+	compared int
+	// incomparable has its other turns by actor. The zero ID has those that count even after an erasure.
+	incomparable map[actors.ActorID]incomparableTurns
 	// mistakes is nil if the caller needs no list.
 	mistakes mistakes
-	// example is the first incomparable turn, and cause says why.
+}
+
+// incomparableActorsMax limits memory: without actors.KeepInputs, no turn of any actor is comparable.
+const incomparableActorsMax = 10_000
+
+// incomparableTurns counts turns that did not run again. example is the first one, and cause says why.
+type incomparableTurns struct {
+	count   int
 	example pointintime.Part
 	cause   error
+}
+
+func (a incomparableTurns) plus(b incomparableTurns) incomparableTurns {
+	if a.count == 0 || b.example.Time.Before(a.example.Time) {
+		a.example, a.cause = b.example, b.cause
+	}
+	a.count += b.count
+	return a
+}
+
+func (counts *releaseCounts) addIncomparable(t pointintime.Turn, cause error) {
+	part := t.Part()
+	id := part.Actor
+	// A transaction has changed other actors too, so an erasure does not settle it.
+	if inTransaction(t) || len(counts.incomparable) >= incomparableActorsMax {
+		id = actors.ActorID{}
+	}
+	counts.incomparable[id] = counts.incomparable[id].plus(incomparableTurns{1, part, cause})
+}
+
+func (counts *releaseCounts) allIncomparable() (all incomparableTurns) {
+	for _, turns := range counts.incomparable {
+		all = all.plus(turns)
+	}
+	return all
+}
+
+func inTransaction(t pointintime.Turn) bool {
+	return t.GetDecides() || t.GetLocal() != nil || t.GetCause().GetAtomic() != nil
 }
 
 var errNoInputs = errors.New("the archive lacks its inputs, which the log has only with actors.KeepInputs, and up to 64 KiB")
@@ -53,8 +91,10 @@ var errNoInputs = errors.New("the archive lacks its inputs, which the log has on
 // erase drops the data of an erased actor. A handler's error may quote it.
 func (counts *releaseCounts) erase(id actors.ActorID) {
 	counts.mistakes.erase(id)
-	if counts.example.Actor == id && !errors.Is(counts.cause, errNoInputs) {
-		counts.cause = errors.New("the cause is hidden, because the actor was erased")
+	delete(counts.incomparable, id) // nothing that these turns stored is left
+	if rest := counts.incomparable[actors.ActorID{}]; rest.example.Actor == id && !errors.Is(rest.cause, errNoInputs) {
+		rest.cause = errors.New("the cause is hidden, because the actor was erased")
+		counts.incomparable[actors.ActorID{}] = rest
 	}
 }
 
@@ -171,6 +211,7 @@ func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) boo
 		return nil
 	}
 	counts.byRelease = map[string]int{}
+	counts.incomparable = map[actors.ActorID]incomparableTurns{}
 	return func(t pointintime.Turn) bool {
 		if t.GetErasure() != nil {
 			counts.erase(t.Part().Actor)
@@ -178,8 +219,7 @@ func (s *turnSelection) marker(counts *releaseCounts) func(pointintime.Turn) boo
 		if t.GetRejection() != nil || !protocol.IsHandler(t.GetMethod()) || !s.inScope(t.Part()) {
 			return false
 		}
-		inTransaction := t.GetDecides() || t.GetLocal() != nil || t.GetCause().GetAtomic() != nil
-		undoable := t.GetErasure() == nil && (inTransaction || protocol.ChangesData(t.Turn))
+		undoable := t.GetErasure() == nil && (inTransaction(t) || protocol.ChangesData(t.Turn))
 		if undoable {
 			counts.byRelease[t.Release]++
 		}
@@ -192,11 +232,7 @@ func (r *releaseFilter) storedOtherData(t pointintime.Turn, undoable bool, count
 	s, c, err := r.compare(t)
 	if err != nil {
 		if undoable {
-			counts.incomparable++
-		}
-		if undoable && counts.cause == nil {
-			counts.example = t.Part()
-			counts.cause = err
+			counts.addIncomparable(t, err)
 		}
 		return false
 	}
@@ -252,21 +288,22 @@ func (r *releaseFilter) report(env *cli.Env, format string, counts *releaseCount
 	if n := counts.mistakes[otherEffects].count; n > 0 {
 		fmt.Fprintf(env.Err, "warning: %s would differ only in replies or effects that a repair does not undo\n", english.Count(n, "turn"))
 	}
-	if counts.incomparable > 0 {
-		t := counts.example
-		example := term.Printable(fmt.Sprintf("%s of %s at %s: %v", t.Method, t.Actor, clockText(t.Time), counts.cause))
-		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n", english.Count(counts.incomparable, "turn"), example)
+	if all := counts.allIncomparable(); all.count > 0 {
+		t := all.example
+		example := term.Printable(fmt.Sprintf("%s of %s at %s: %v", t.Method, t.Actor, clockText(t.Time), all.cause))
+		fmt.Fprintf(env.Err, "warning: cannot compare %s, such as %s\n", english.Count(all.count, "turn"), example)
 	}
 	return nil
 }
 
 // incomplete returns an error if wrong turns may remain.
 func (counts *releaseCounts) incomplete() error {
-	if counts.incomparable == 0 {
+	all := counts.allIncomparable()
+	if all.count == 0 {
 		return nil
 	}
 	return exit.Errorf(exit.Incomplete, "left %s that may be wrong; select them with --method or --only, without --if-different",
-		english.Count(counts.incomparable, "turn"))
+		english.Count(all.count, "turn"))
 }
 
 // noMatch returns the error of a filter that has selected nothing. scope names the actors and the period.
