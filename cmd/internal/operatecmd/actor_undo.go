@@ -69,6 +69,7 @@ that undoes it.`,
 				return err
 			}
 			defer u.turns.byRelease.close()
+			defer exit.ForbidSuccess()()
 			if err := u.checkUntil(); err != nil {
 				return err
 			}

@@ -65,6 +65,7 @@ with 9 if it could not compare some turns, or saw none.`,
 				return err
 			}
 			defer env.ReserveOut()()
+			defer exit.ForbidSuccess()()
 			if f.turns.selected() {
 				return f.rehearseTurns(c.Context(), env)
 			}
