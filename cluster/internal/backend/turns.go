@@ -31,7 +31,7 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Commit == 0 {
 		return nil, &actors.Error{
 			Code: messages.Code_CODE_UNAVAILABLE, Partition: partition,
-			Message: fmt.Sprintf("this node has no log of partition %d; retry", partition),
+			Message: fmt.Sprintf("this node has no log of partition %d; retry, and see 'ringmaster status' if that lasts", partition),
 		}
 	}
 	end := now.Partitions[partition].Commit + 1
