@@ -194,6 +194,16 @@ func TestWaitingIsNoWorkOfAPurge(t *testing.T) {
 	})
 }
 
+func TestPurgeWaitsForTheRestAfterTheLastOne(t *testing.T) {
+	s := open(t, Config{FS: Memory(), MemTableBytes: 1 << 20})
+	rested := time.Now().Add(300 * time.Millisecond)
+	s.purges.rested = rested
+	await(t, startPurge(s, 7))
+	if early := time.Until(rested); early > 0 || !s.purges.rested.After(rested) {
+		t.Errorf("the purge ended %v before the rest did, and the next rest ends at %v", early, s.purges.rested)
+	}
+}
+
 func TestCloseEndsAPurge(t *testing.T) {
 	s := open(t, Config{FS: Memory(), MemTableBytes: 1 << 20})
 	s.Snapshot()

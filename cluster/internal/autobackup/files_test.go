@@ -50,6 +50,18 @@ func TestOperationsThatHangAreLeftBehindAndLimited(t *testing.T) {
 	}
 }
 
+func TestArchiverThatHangsLeavesSlotsForBackups(t *testing.T) {
+	s := New(&Config{Space: func() storage.Space { return storage.Space{} }})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range detachedMax {
+		detach(ctx, s.archiverFiles, func() (any, error) { return <-t.Context().Done(), nil })
+	}
+	if _, err := s.files.probe(t.Context(), t.TempDir()); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestProbeWithCredentialsForOnePrefix(t *testing.T) {
 	s := s3test.Start(t)
 	s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {

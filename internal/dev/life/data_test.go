@@ -220,6 +220,10 @@ func (l *life) erase() {
 	l.run("actor", "erase", app.Rooms+"/0", "--yes", "--no-wait")
 	l.run("erasures", "--wait")
 	if files, _ := l.filesWith(l.secrets...); len(files) > 0 {
-		l.t.Fatalf("erased: the erasure is reported as complete, but one of %q is in %q", l.secrets, files)
+		left := slices.DeleteFunc(slices.Clone(l.secrets), func(secret string) bool {
+			files, _ := l.filesWith(secret)
+			return len(files) == 0
+		})
+		l.t.Fatalf("erased: the erasure is reported as complete, but %q are in %q", left, files)
 	}
 }
