@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -36,20 +35,10 @@ func (g *Gossip) searchMembers() {
 		if !met {
 			interval /= 5
 		}
-		g.pause(interval*4/5 + rand.N(interval*2/5+1))
+		_ = sched.SleepOr(g.ctx, interval*4/5+rand.N(interval*2/5+1), g.rejoin) // the loop checks the context
 		g.mu.Lock()
 		g.directory.prune()
 		g.mu.Unlock()
-	}
-}
-
-func (g *Gossip) pause(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-g.rejoin:
-	case <-g.ctx.Done():
 	}
 }
 

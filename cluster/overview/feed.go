@@ -239,23 +239,11 @@ func (f *Feed) follow() {
 		began := time.Now()
 		f.update(ctx, began)
 		took := time.Since(began) - f.collector.waited
-		if !pause(ctx, max(gapMin, min(costShare*took, period/2)), nil) || !pause(ctx, period-time.Since(began), f.changed) {
+		gap := max(gapMin, min(costShare*took, period/2))
+		if sched.Sleep(ctx, gap) != nil || sched.SleepOr(ctx, period-time.Since(began), f.changed) != nil {
 			return
 		}
 	}
-}
-
-// pause waits until a time has passed or a value arrives; false: the context has ended.
-func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-	case <-wake:
-	}
-	return true
 }
 
 // abandoned reports whether the feed has had no viewers for a while.

@@ -51,7 +51,7 @@ func (f *Feed) followHistory(ctx context.Context) {
 		if len(events) > 0 {
 			sched.Notify(f.changed)
 		}
-		if !pause(ctx, wait, nil) {
+		if sched.Sleep(ctx, wait) != nil {
 			return
 		}
 		select {

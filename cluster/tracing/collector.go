@@ -11,6 +11,8 @@ import (
 
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -113,12 +115,8 @@ func retry(ctx context.Context, send attempt) error {
 		if pause > retryPeriod-time.Since(start) {
 			return err
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if sched.Sleep(ctx, pause) != nil {
 			return err
-		case <-timer.C:
 		}
 	}
 }

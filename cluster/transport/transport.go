@@ -220,11 +220,5 @@ func (t *Transport) peer(nodeID string) *peer {
 
 // pause waits until ctx ends or a kick arrives, at most for d.
 func pause(ctx context.Context, d time.Duration, kick <-chan struct{}) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-kick:
-	case <-ctx.Done():
-	}
+	_ = sched.SleepOr(ctx, d, kick) // the callers notice the end themselves
 }
