@@ -105,9 +105,9 @@ func (r *Record) Reason() string {
 	return r.Work.GetReason()
 }
 
-// Pause is the number of ticks before the next attempt. It doubles with each failure, but hardly exceeds the time for which
+// pause is the number of ticks before the next attempt. It doubles with each failure, but hardly exceeds the time for which
 // the work has failed: operators and topics cause attempts that don't wait for it.
-func (r *Record) Pause() uint64 {
+func (r *Record) pause() uint64 {
 	if r.discard {
 		return 1
 	}
@@ -136,8 +136,8 @@ func Fails(reply *messages.Reply) bool {
 	return reply.GetNeedsProgram()
 }
 
-// Failed records a failed attempt.
-func (l *List) Failed(r *Record, reply *messages.Reply) {
+// Failed records a failed attempt, and returns the number of ticks before the next one.
+func (l *List) Failed(r *Record, reply *messages.Reply) (pause uint64) {
 	w := r.Work
 	w.Attempts++
 	if w.GetAttempts() == 1 {
@@ -168,6 +168,7 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 	if !r.discard {
 		l.report(r, func(result *messages.FailingList) { result.Failed++ })
 	}
+	return r.pause()
 }
 
 // RetryLater handles an attempt of a timer or task that changed nothing, and schedules the next
@@ -175,8 +176,7 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 func (l *List) RetryLater(r *Record, reply *messages.Reply, attempt func()) {
 	pause := PauseOf(l.env, reply, 1)
 	if Fails(reply) {
-		l.Failed(r, reply)
-		pause = r.Pause()
+		pause = l.Failed(r, reply)
 	}
 	next := l.retries.add(l.env.Tick, pause, attempt)
 	if r == nil {

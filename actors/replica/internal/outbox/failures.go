@@ -31,8 +31,7 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		usual := bits.Len64(f.Lasted() / 2)
 		f.Failures = max(f.Failures, min(usual, o.env.Cfg.Limits.SendFailures-1))
 	}
-	o.failing.Failed(f, reply)
-	pause := f.Pause()
+	pause := o.failing.Failed(f, reply)
 	if (s.compensated && !s.ofTopic()) || s.unknown || reply.GetNeedsProgram() {
 		pause = min(pause, sendPauseMax)
 	}
