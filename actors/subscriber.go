@@ -45,6 +45,7 @@ func (t *turn) publicationTime() int64 {
 // subscriptionOf returns the subscription of a message, or nil if it has ended.
 func (t *turn) subscriptionOf(h *protocol.TopicHeader) *messages.Relation {
 	known := &t.activation.subscription
+	// A failed turn may have advanced the known position. Only a lone message with a higher number is new in either case.
 	if r := known.relation; h.Alone() && known.topic == t.from.Key && uint64(r.GetId()) == h.Relation && h.Number > r.GetHandled() {
 		return r
 	}
@@ -66,10 +67,10 @@ func (t *turn) acceptMessage() bool {
 	inOrder := h.Previous == 0 || h.Previous == placeInBatch(r) || t.planted("topic-order-unchecked")
 	accepted := inOrder && t.advancePosition(r, &h)
 	switch {
-	case h.Alone(), h.Left > 0:
+	case h.Alone(), h.Left > 0: // a receipt or the last message ends the batch
 	case accepted:
 		t.pending().acknowledgment = t.acknowledgment()
-	default:
+	default: // no handler runs, but the topic still waits
 		t.addSend(t.acknowledgment())
 	}
 	t.correlation = ""

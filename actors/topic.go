@@ -51,7 +51,7 @@ func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 	var none M
 	kind, name := command.takes(none)
 	t.activation.subscription = knownSubscription{}
-	if r, isNew := t.relate(topics, c.name, method{kind, name, false}); isNew {
+	if r, isNew := t.relate(topics, c.name, method{kind, name, false}); isNew { // a new command for an old ID may not commit
 		t.activation.subscription = knownSubscription{c.name, r}
 	}
 	if p := t.effects; !slices.Contains(p.subscribed, c.name) {

@@ -21,6 +21,7 @@ func (t *turn) checkRoom() {
 	if t.effects.erased {
 		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
 	}
+	// A subscriber could wait for itself; see Topic.Publish. A turn that is only repeated publishes nothing.
 	if h := t.activation.host; t.from.Kind != "" || h == nil || h.Repeats {
 		return
 	}

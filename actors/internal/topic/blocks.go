@@ -87,7 +87,7 @@ func (t *turn) saveBlocks() {
 	for _, key := range slices.Sorted(maps.Keys(t.blocks)) {
 		switch b := t.blocks[key]; {
 		case !b.changed:
-		case len(b.GetSubscribers()) == 0 && !b.GetOverflowed():
+		case len(b.GetSubscribers()) == 0 && !b.GetOverflowed(): // find needs an overflowed block to reach the later ones
 			blocks.Delete(t, key)
 		default:
 			blocks.Put(t, key, b.TopicBlock)

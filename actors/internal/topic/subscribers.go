@@ -34,7 +34,7 @@ func (t *turn) subscribe(r *messages.Relation) {
 		b.Subscribers = append(b.Subscribers, s)
 		t.State.Subscribers++
 		t.State.Current++
-		t.State.Fastest = t.State.GetNewest()
+		t.State.Fastest = t.State.GetNewest() // it starts without a lag
 	}
 	s.Method = r.GetMethod()
 	t.endBackoff(s) // the new command may succeed
@@ -49,6 +49,7 @@ func (t *turn) unsubscribe(r *messages.Relation) {
 	if s.BatchEnd != nil {
 		t.State.Busy--
 	}
+	// As a current subscriber, it no longer keeps messages from being removed.
 	t.move(s, t.State.GetNewest())
 	t.State.Current--
 	t.State.Subscribers--
@@ -121,7 +122,8 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 	s.Singles = max(s.GetSingles(), 1) - 1
 	s.Sent = t.Now().UnixMilli()
 	lib := actors.ForLibrary(t)
-	if len(numbers) == 0 || (t.sends > 0 && s.GetBatch()%8 == 0 && lib.Planted("subscriber-skipped")) {
+	skipped := len(numbers) > 0 && t.sends > 0 && s.GetBatch()%8 == 0 && lib.Planted("subscriber-skipped")
+	if len(numbers) == 0 || skipped { // no answer would end a batch whose messages were all erased
 		t.endBatch(s)
 		return true
 	}
@@ -196,12 +198,13 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 	h := protocol.ParseTopicHeader(header)
 	s, b := t.find(subscriber, h.Relation)
 	if s == nil || s.BatchEnd == nil || s.GetBatch() != h.Batch {
-		return
+		return // the subscription has ended, or a probe has caused a second answer
 	}
+	// The first rejection ends the batch, because the subscriber ignores the later messages.
 	if why := t.Failure(); why != nil && !s.GetInterrupted() {
 		end := h.Number
 		if why.GetCode() == protocol.TakenBack {
-			end--
+			end-- // unlike a rejected message, this one has not been handled
 			s.Singles = singlesMax
 		}
 		if why.GetMessage() == protocol.DiscardedWithLag {
@@ -211,6 +214,7 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 		s.BatchEnd, s.Interrupted = &end, true
 		t.startBackoff(s, why)
 	}
+	// Even an interrupted batch waits for the answer to its last send, so that the stream never has two.
 	if h.Left == 0 && !s.GetBacksOff() {
 		t.endBatch(s)
 		if !t.full() {

@@ -107,7 +107,7 @@ func (t *turn) sendToSelf(method string, request proto.Message) {
 func (t *turn) publish(m *messages.TopicMessage) {
 	s := t.State
 	if s.GetSubscribers() == 0 {
-		return
+		return // a later subscriber gets only later messages
 	}
 	m.Publisher = protocol.ActorHash(t.From().Kind, t.From().Key)
 	m.Send = actors.ForLibrary(t).SendNumber()
@@ -151,6 +151,7 @@ func (t *turn) advance() {
 // index. So the topic marks its newest message, and counts the subscribers that have yet to pass the mark.
 func (t *turn) removeHandled() {
 	s := t.State
+	// If all subscribers are current, they have passed the new mark too.
 	for s.GetBeforeMark() == 0 && s.GetHandled() < s.GetNewest() {
 		s.Handled, s.Mark = s.Mark, s.Newest
 		s.BeforeMark = s.GetSubscribers() - s.GetCurrent()
@@ -169,7 +170,7 @@ func (t *turn) erase(e *messages.TopicErasure) {
 			t.sendToSelf(erase.Name(), e)
 			return
 		}
-		if m.GetPublisher() == e.GetPublisher() && m.GetSend() < e.GetSend() {
+		if m.GetPublisher() == e.GetPublisher() && m.GetSend() < e.GetSend() { // later sends are of a new actor with that key
 			stored.Delete(t, key)
 		}
 		e.After = actors.KeyNumber(key)

@@ -93,6 +93,7 @@ func (rc *recorder) erasureOfTopics(pt *apply.Partition, names []string, request
 // topicsWithMessages returns the sorted names of a partition's topics that store messages.
 func (as *activations) topicsWithMessages(pt *apply.Partition) ([]string, error) {
 	names := map[string]bool{}
+	// A topic whose state is unreadable may have messages.
 	note := func(name string, state []byte) {
 		if s := (&messages.TopicState{}); proto.Unmarshal(state, s) != nil || s.GetRemoved() < s.GetNewest() {
 			names[name] = true

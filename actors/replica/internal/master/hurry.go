@@ -20,7 +20,7 @@ func (ts *transactions) hurry(p *preparedTurn) {
 		return
 	}
 	p.hurried = true
-	if p.held || p.sentPatient {
+	if p.held || p.sentPatient { // otherwise no patient send is under way
 		ts.hurried = append(ts.hurried, p)
 		ts.env.Wake()
 	}
@@ -35,7 +35,7 @@ func (ts *transactions) passHurry() {
 		switch {
 		case p.decision != nil:
 		case p.held:
-			ts.hurried = append(ts.hurried, p)
+			ts.hurried = append(ts.hurried, p) // a later wait may close a cycle
 			if t := ts.sendInCycle(p); t != nil {
 				ts.endPatience(t)
 			}
@@ -60,10 +60,10 @@ func (ts *transactions) sendInCycle(p *preparedTurn) *turn {
 			return nil
 		}
 		if !p.held {
-			break
+			break // the waits of a logged transaction may lead back through another group
 		}
 		if p.turn == own {
-			own = p.next
+			own = p.next // the same transaction has got further
 		}
 		a := ts.active.pool.Get(p.next.actor())
 		if a == nil || !a.locked() {
@@ -98,7 +98,7 @@ func (ts *transactions) endPatience(t *turn) {
 	t.patient = false
 	switch a := ts.active.pool.Get(t.actor()); {
 	case a == nil:
-	case a.prepared != nil && a.prepared.turn == t:
+	case a.prepared != nil && a.prepared.turn == t: // it has run, so its own send is the one that waits
 		ts.hurry(a.prepared)
 	case a.locked():
 		ts.runner.checkQueue(a)

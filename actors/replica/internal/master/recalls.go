@@ -39,6 +39,7 @@ func (rn *runner) recall(recall *turn) {
 	ofTopic := func(t *turn) bool { return t.From() == recall.From() && !t.recalled }
 	isFirst := func(t *turn) bool { return ofTopic(t) && t.Delivery.GetSequence() == recall.Delivery.GetSequence() }
 	number := recall.topicHeader().Number
+	// A message whose repetitions always come too late would never finish. A probe has no number.
 	mayInterrupt := number == 0 || number != a.wastedMessage
 	if !slices.ContainsFunc(a.queue, isFirst) && !(mayInterrupt && slices.ContainsFunc(a.running.open(), isFirst)) {
 		return
@@ -64,8 +65,11 @@ func (rn *runner) replacesRecalled(a *activation, t *turn) bool {
 	h := t.topicHeader()
 	open := a.running.open()
 	i := slices.IndexFunc(open, func(old *turn) bool {
-		return old.recalled && old.From() == t.From() && old.digest == t.digest && h.Repeats(old.topicHeader())
+		// The digest differs if the subscription has got another command.
+		sameRequest := old.From() == t.From() && old.digest == t.digest
+		return old.recalled && sameRequest && h.Repeats(old.topicHeader())
 	})
+	// The repetition must not overtake a queued send of its topic.
 	if i < 0 || slices.ContainsFunc(a.queue, func(earlier *turn) bool { return earlier.From() == t.From() }) {
 		return false
 	}
@@ -79,6 +83,7 @@ func (rn *runner) replacesRecalled(a *activation, t *turn) bool {
 // waitsForRepetition starts step 3 for a batch that has returned, and reports whether that step applies.
 func (rn *runner) waitsForRepetition(run *turnRun) bool {
 	i := slices.IndexFunc(run.open(), (*turn).awaitsRepetition)
+	// A batch waits only once, and only for a turn that has a result to lose.
 	if i < 0 || run.waitsUntil != 0 || !run.Turns[run.taken+i].Ran {
 		return false
 	}

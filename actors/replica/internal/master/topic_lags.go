@@ -28,6 +28,7 @@ func (l *topicLags) committed(pt *apply.Partition, t *messages.Turn) {
 	switch {
 	case change != nil && change.GetDelta() == nil:
 		l.update(t.GetKey(), change.GetWhole())
+	// A delta lacks the counts. A timer may change nothing, but shows its topic to a new master.
 	case change != nil || t.GetCause().GetFired() != nil:
 		// The topic's next turn reports an error.
 		if row, err := pt.Actor(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}); err == nil {

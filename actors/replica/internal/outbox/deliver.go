@@ -44,6 +44,7 @@ func (o *Outbox) Pump() {
 func (o *Outbox) pumpReady() {
 	for _, p := range sortedStreams(o.ready) {
 		if st := o.streams[p]; st != nil && !st.throttled {
+			// A stream must not take the slots that others already wait for. Prepaid sends take none.
 			st.throttled = (len(o.throttled) > 0 && o.prepaid == 0) || !o.pump(st)
 			if st.throttled {
 				o.throttled = append(o.throttled, st)
@@ -113,7 +114,8 @@ func (o *Outbox) takeSlot(s *outgoingSend) (shared.Slot, bool) {
 
 // window is how far deliveries may run ahead of the oldest undelivered send.
 func (st *stream) window(l *shared.Limits) uint64 {
-	if len(st.sends) > 0 && (st.sends[0].failure.Reason() != "" || st.sends[0].ofTopic()) && st.rejected < rejectedMax {
+	mayBeStuck := len(st.sends) > 0 && (st.sends[0].failure.Reason() != "" || st.sends[0].ofTopic())
+	if mayBeStuck && st.rejected < rejectedMax {
 		return failingWindow * uint64(l.SendWindow)
 	}
 	return uint64(l.SendWindow)
@@ -130,10 +132,11 @@ func (o *Outbox) exemptFromWindow(st *stream, s *outgoingSend) {
 
 // mayDeliver reports whether a send may be tried now.
 func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
-	if s.inFlight || s.delivered || s.retryAt > o.env.Tick || o.env.Fails("replica.holdSend") {
+	due := !s.inFlight && !s.delivered && s.retryAt <= o.env.Tick
+	if !due || o.env.Fails("replica.holdSend") {
 		return false
 	}
-	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
+	if (s.waits || s.failure != nil) && s.hasPredecessor() {
 		return false // the receiver would refuse it
 	}
 	if s.followsSender && st.waitsForSender(s) {
@@ -157,7 +160,9 @@ func (o *Outbox) Tick() {
 	o.checkKeptFailures()
 	o.checkErasures()
 	for p, st := range o.streams {
-		if !st.empty() && !st.throttled && (len(st.sends) > 0 || (!st.starved && st.paused <= o.env.Tick)) {
+		// Pump finds the throttled and the starved streams in their own lists.
+		mayLoad := st.tail != nil && !st.starved && st.paused <= o.env.Tick
+		if !st.throttled && (len(st.sends) > 0 || mayLoad) {
 			o.ready[p] = true
 		}
 	}
@@ -170,7 +175,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	s.attempts++
 	s.triedAt = cmp.Or(s.triedAt, o.env.Tick)
 	send, err := o.whole(st, s)
-	if err != nil && !s.failure.Discarding() {
+	if err != nil && !s.failure.Discarding() { // a discard needs no payload, so it can end a damaged send
 		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
 		o.settleLoan(st, s.retryAt)
 		return
@@ -205,7 +210,7 @@ func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messa
 		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
 		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
 	}
-	if s.after != nil && !s.after.delivered {
+	if s.hasPredecessor() {
 		d.After = s.after.send.GetSequence()
 	}
 	switch {

@@ -17,7 +17,7 @@ const sendPauseMax = 512
 // as failing; the later sends wait behind it.
 func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	o.env.Wake()
-	if s.after != nil && !s.after.delivered {
+	if s.hasPredecessor() {
 		s.waits = true
 		return
 	}
@@ -32,12 +32,15 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		f.Failures = max(f.Failures, min(usual, o.env.Cfg.Limits.SendFailures-1))
 	}
 	pause := o.failing.Failed(f, reply)
-	if (s.compensated && !s.ofTopic()) || s.unknown || reply.GetNeedsProgram() {
+	endsByItself := s.compensated && !s.ofTopic()
+	awaitsProgram := s.unknown || reply.GetNeedsProgram()
+	if endsByItself || awaitsProgram { // no operator will end this pause
 		pause = min(pause, sendPauseMax)
 	}
 	if s.followsBackoff && !f.Discarding() {
 		pause = max(pause, s.shortestBackoff())
 	}
+	// This was the extra attempt of hurryBlocker, and others still wait.
 	if s.blocks && !s.takenBack {
 		o.env.Reached("a topic took back a failing message")
 		s.takenBack, pause = true, 0
@@ -92,9 +95,9 @@ func (s *outgoingSend) givesUp(l *shared.Limits) bool {
 	case s.failure == nil || !s.compensated:
 		return false
 	case s.ofTopic():
-		return s.takenBack
+		return s.takenBack // its IfRejected only informs the topic, and the subscriber must not miss it
 	case s.unknown:
-		return s.failure.Failures >= l.SendUnknown
+		return s.failure.Failures >= l.SendUnknown // a rolling upgrade may yet bring the command
 	}
 	return s.failure.Failures >= l.SendFailures && !s.failure.Work.GetNeedsProgram()
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // keptFailure lets operators see one piece of failing work, however often a topic takes its message back. It also times the
-// pause of a subscriber that backs off.
+// pause of a subscriber that backs off; topic/backoff.go explains why the topic has a timer too.
 type keptFailure struct {
 	record *failing.Record
 	stream streamID
@@ -86,6 +86,7 @@ func (o *Outbox) checkKeptFailures() {
 	}
 	for ; limit > 0 && len(o.keptQueue) > 0 && o.keptQueue[0].checkAt <= o.env.Tick; limit-- {
 		k := o.keptQueue[0]
+		// By now the topic would have repeated a message that it still has.
 		if k.checks >= checksMax && !o.delays(k.stream) {
 			o.dropKeptFailure(k.pair)
 			continue

@@ -173,7 +173,7 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
 	for _, d := range e.GetDelivered() {
 		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
 		if st == nil || d.OnlySender != nil {
-			continue
+			continue // a removal says nothing about the earlier sends of other actors
 		}
 		if err := o.skipDelivered(st, d.GetSequence()); err != nil {
 			return err
@@ -197,7 +197,7 @@ func (o *Outbox) skipDelivered(st *stream, sequence uint64) error {
 			return nil
 		}
 		if !o.hasRoom(st) {
-			o.borrow(st)
+			o.borrow(st) // only the row says whether the next send is delivered too
 		}
 		if err := o.refill(st); err != nil {
 			return err
@@ -246,7 +246,7 @@ func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 	o.ready[st.id] = true
 	st.undelivered++
 	o.count++
-	if st.tail == nil && o.hasRoom(st) {
+	if st.tail == nil && o.hasRoom(st) { // a send must not overtake the tail
 		o.keep(st, s, index)
 	} else {
 		o.addToTail(st, s, index)

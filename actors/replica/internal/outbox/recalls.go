@@ -15,10 +15,12 @@ const recallTicks = 10
 // recallBlocker recalls the batch of a stream's first send, if that goes to a slow subscriber and others wait for it.
 func (o *Outbox) recallBlocker(st *stream) {
 	s := st.sends[0]
-	if !s.ofTopic() || s.send.GetKind() == protocol.TopicKind || s.recalling || o.env.Tick < max(s.queued, s.triedAt)+recallTicks {
+	toSubscriber := s.ofTopic() && s.send.GetKind() != protocol.TopicKind // a topic would not repeat its send to itself
+	if !toSubscriber || s.recalling || o.env.Tick < max(s.queued, s.triedAt)+recallTicks {
 		return
 	}
 	refused := o.pausedReceivers[st.destinationOf(s)] > o.env.Tick
+	// A send that waits for a master or after a failure says nothing about its subscriber's speed.
 	if (!s.inFlight && !refused) || !o.firstIsInTheWay(st) {
 		return
 	}
@@ -32,7 +34,7 @@ func (o *Outbox) recallBlocker(st *stream) {
 
 // endsRecalled reports whether the next attempt gives a send up. The topic would count a predecessor that still runs as handled.
 func (s *outgoingSend) endsRecalled() bool {
-	return s.recalled && (s.after == nil || s.after.delivered)
+	return s.recalled && !s.hasPredecessor()
 }
 
 // interrupt gives a send up beside its attempt in flight. The receiver returns that attempt, and the next one gets the outcome.

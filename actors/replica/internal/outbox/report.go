@@ -56,7 +56,8 @@ func (o *Outbox) CountByPartition(figures []*messages.PartitionFigures) {
 func (o *Outbox) QueuedBefore(tick uint64) iter.Seq2[string, uint64] {
 	return func(yield func(string, uint64) bool) {
 		for _, st := range o.streams {
-			if t := st.tail; len(st.sends) == 0 && t != nil && t.markedAt < tick && !yield(t.kind, uint64(t.count)) {
+			onlyTail := len(st.sends) == 0 && st.tail != nil
+			if t := st.tail; onlyTail && t.markedAt < tick && !yield(t.kind, uint64(t.count)) {
 				return
 			}
 			for i, s := range st.sends {

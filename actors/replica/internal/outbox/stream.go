@@ -138,6 +138,9 @@ func (s *outgoingSend) pair() pair {
 	}
 }
 
+// hasPredecessor reports whether the previous send between the same actors is undelivered.
+func (s *outgoingSend) hasPredecessor() bool { return s.after != nil && !s.after.delivered }
+
 func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }
 
 // trim forgets the delivered sends at the head.
@@ -165,6 +168,7 @@ func (o *Outbox) dropFirst(st *stream) {
 
 // advance moves done to the next send.
 func (st *stream) advance(sequence uint64) {
+	// A report names a range of rows, so it must not span the numbers that no send has.
 	if sequence > st.done+1 {
 		if st.done > st.reported {
 			st.beforeGap = append(st.beforeGap, st.unreported())

@@ -126,7 +126,7 @@ func (o *Outbox) readTail(st *stream) error {
 		return nil
 	})
 	switch {
-	case err == nil:
+	case err == nil: // the last stored send would have stopped the scan
 		return rows.Corrupt("send", from, errors.New("it is missing"))
 	case errors.Is(err, rows.ErrStop):
 		return nil
@@ -138,6 +138,7 @@ func (o *Outbox) readTail(st *stream) error {
 func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
 	t := st.tail
 	from := senderOf(s)
+	// A tail has no memory for the age of each send. All that it has now are at least as old as this tick.
 	if s.GetSequence() > t.marked {
 		t.marked, t.markedAt = t.newest, o.env.Tick
 	}
@@ -175,7 +176,8 @@ func (t *tail) mayHave(from actors.ActorID) bool {
 func (o *Outbox) NewestInTails(offset uint32, from actors.ActorID) iter.Seq2[uint64, uint64] {
 	return func(yield func(uint64, uint64) bool) {
 		for id, st := range o.streams {
-			if t := st.tail; t != nil && id.from == offset && t.mayHave(from) && !yield(id.to, t.newest) {
+			matches := id.from == offset && st.tail != nil && st.tail.mayHave(from)
+			if matches && !yield(id.to, st.tail.newest) {
 				return
 			}
 		}

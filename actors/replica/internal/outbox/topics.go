@@ -19,6 +19,9 @@ const takeBackAfter = 3
 
 func (s *outgoingSend) ofTopic() bool { return s.send.GetFromKind() == protocol.TopicKind }
 
+// isMessage reports whether a send carries a topic's message. Its probes and its sends to itself have no IfRejected.
+func (s *outgoingSend) isMessage() bool { return s.ofTopic() && s.compensated }
+
 // takeBackBlockers gives up the failing messages of a stream that others wait for.
 func (o *Outbox) takeBackBlockers(st *stream) {
 	if !o.env.Writes(feature.SubscriberBackoff) {
@@ -26,7 +29,7 @@ func (o *Outbox) takeBackBlockers(st *stream) {
 		return
 	}
 	if o.env.Tick < st.checkedAt+busyTicks {
-		return
+		return // each reply pumps the stream, and the search covers its whole window
 	}
 	st.checkedAt = o.env.Tick
 	erased := o.erasedUpTo(st)
@@ -41,8 +44,7 @@ func (o *Outbox) takeBackBlockers(st *stream) {
 // makeWay lets the next attempt give up a send, if it is a failing message in the way. erased is the result of erasedUpTo.
 func (o *Outbox) makeWay(st *stream, s *outgoingSend, erased uint64) {
 	pauses := s.pausedUntil > o.env.Tick && !s.takenBack && !s.failure.Discarding()
-	isMessage := pauses && s.ofTopic() && s.compensated
-	if !isMessage || !o.env.Writes(feature.SubscriberBackoff) {
+	if !pauses || !s.isMessage() || !o.env.Writes(feature.SubscriberBackoff) {
 		return
 	}
 	switch {
@@ -71,7 +73,8 @@ func (o *Outbox) crowded(st *stream) bool {
 // hurryBlocker ends the pause of a stream's first send, if that is a failing message which others wait for.
 func (o *Outbox) hurryBlocker(st *stream) {
 	s := st.sends[0]
-	if !s.ofTopic() || !s.compensated || s.blocks || (s.failure == nil && s.earlierFailures == 0) {
+	hasFailed := s.failure != nil || s.earlierFailures > 0
+	if !s.isMessage() || !hasFailed || s.blocks {
 		return
 	}
 	// A repetition continues with the long pauses of its message, so it has fewer attempts.
