@@ -51,13 +51,13 @@ func (o *Outbox) nextAttemptAt(st *stream, s *outgoingSend) uint64 {
 }
 
 // settleLoan ends the loan of a stream that has no attempt in flight. Without memory, an undelivered send returns to
-// its tail until a tick. A send that gives up keeps the loan for that attempt.
+// its tail until a tick. A send that gives up or is discarded keeps the loan for that attempt, because a tail would forget why.
 func (o *Outbox) settleLoan(st *stream, retryAt uint64) {
 	if !st.borrows {
 		return
 	}
 	if len(st.sends) > 0 && !o.hasRoomForStream() {
-		if st.sends[0].givesUp(&o.env.Cfg.Limits) {
+		if s := st.sends[0]; s.givesUp(&o.env.Cfg.Limits) || s.failure.Discarding() {
 			return
 		}
 		o.returnToTail(st)

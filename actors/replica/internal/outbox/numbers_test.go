@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,8 +63,31 @@ func TestReportsLeaveOutTheGap(t *testing.T) {
 	}
 }
 
+func TestStreamsOfOneMasterStartAtTheSameTime(t *testing.T) {
+	o := newMaster(ring.Level5, &messages.AppliedRow{})
+	first := o.commitSend()
+	o.env.Cfg.ClusterTime = func() (int64, bool) { return 2e18, true }
+	other := []*messages.Send{{}}
+	o.Number(1, other)
+	if want := history.Skip(0, 1e18) + 1; first != want || other[0].GetSequence() != want {
+		t.Errorf("the streams start at %d and %d, want %d", first, other[0].GetSequence(), want)
+	}
+}
+
+func TestRecallIgnoresPartitionsThatASplitHasMoved(t *testing.T) {
+	o := newMaster(ring.Level5, &messages.AppliedRow{})
+	err := o.Recall(&messages.Entry{
+		Turns:     []*messages.Turn{{Offset: 1, Sends: []*messages.Send{{Partition: receiver, Sequence: 2}}}},
+		Delivered: []*messages.Delivered{{Offset: 1, Partition: receiver, From: 1, Sequence: 1}},
+	}, 1)
+	if err != nil || !o.Idle() {
+		t.Errorf("got %d sends and the error %v", o.Count(), err)
+	}
+}
+
 func TestReusedNumberIsNotCountedAsDelivered(t *testing.T) {
 	o := newMaster(ring.Level4, &messages.AppliedRow{}, 7, 8)
+	o.commitSend()
 	o.commitSend()
 	want := [][2]uint64{{7, 8}}
 	if got := o.answerAll(messages.Code_CODE_SESSION_EXPIRED); !slices.Equal(got, want) {

@@ -1,0 +1,336 @@
+package outbox
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// fixture is an outbox with real rows. The test plays its master and all receivers.
+type fixture struct {
+	*Outbox
+	t     *testing.T
+	store *memstore.Store
+	table *messages.Table
+	// sent has the committed sends by name, and open those that no receiver has ended.
+	sent, open map[string]*messages.Send
+	attempts   []attemptInFlight
+	topicTurns []func(*messages.Reply)
+	// erased maps the tags of erased actors to their names.
+	erased                    map[uint32]string
+	otherSends, otherFailures shared.Usage
+	// events are those of the current step, and began is its first tick.
+	events []string
+	began  uint64
+}
+
+type attemptInFlight struct {
+	name string
+	done func(*messages.Reply)
+}
+
+func nameOf(s *messages.Send) string { return fmt.Sprint(s.GetKey(), "#", s.GetSequence()) }
+
+func newFixture(t *testing.T, system *actor.ActorSystem) *fixture {
+	f := &fixture{
+		t: t, store: memstore.New(), table: &messages.Table{Level: ring.Level6},
+		sent: map[string]*messages.Send{}, open: map[string]*messages.Send{}, erased: map[uint32]string{},
+	}
+	env := shared.NewEnv(shared.NewNode(shared.Config{
+		System: system, Loop: loop.New(), Store: f.store, PartitionOf: partitionOf, Submit: f.submit,
+		Logger: slog.New(slog.NewTextHandler(f, nil)),
+		Table:  func() *messages.Table { return f.table },
+		Clock:  func() int64 { return int64(f.env.Tick) * int64(f.env.Cfg.Limits.Tick) },
+	}), 1, 1)
+	env.Tick = 999 // the tenth tick checks erasures
+	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(env.Cfg.Loop)))
+	f.Outbox = &Outbox{env: env, state: apply.New(env, &apply.Buffers{})}
+	f.state.Reset(&messages.AppliedRow{Others: [][]byte{nil}})
+	f.load()
+	return f
+}
+
+func (f *fixture) event(format string, args ...any) {
+	f.events = append(f.events, unlessZero("+%d ", f.env.Tick-f.began)+fmt.Sprintf(format, args...))
+}
+
+// Write takes the node's log.
+func (f *fixture) Write(line []byte) (int, error) {
+	if _, rest, found := strings.Cut(string(line), " command="); found {
+		f.event("warning about %s", strings.Fields(rest)[0])
+	}
+	return len(line), nil
+}
+
+func (f *fixture) must(err error) {
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func (f *fixture) load() {
+	f.Outbox = New(f.env, f.state, failing.NewList(f.env, f.state, f.answerOperator))
+	f.state.EachWaiting(func(e *messages.Entry, _ uint64) { f.RecallRemovals(e) })
+	report := func(err error) {
+		if err != nil {
+			f.event("cannot load")
+		}
+	}
+	for _, pt := range f.state.Partitions() {
+		report(f.Load(pt))
+	}
+	f.state.EachWaiting(func(e *messages.Entry, index uint64) { report(f.Recall(e, index)) })
+	f.env.Wake()
+}
+
+func (f *fixture) receive(ctx actor.Context) {
+	defer func() {
+		switch p := recover(); {
+		case strings.Contains(fmt.Sprint(p), "read undelivered sends"):
+			f.event("the replica fails")
+		case p != nil:
+			f.t.Errorf("panic: %v", p)
+		}
+	}()
+	switch m := ctx.Message().(type) {
+	case *shared.Wakeup:
+		f.env.Woken = false
+		f.PassReceipts(f.startTopicTurn)
+		f.Pump()
+	case interface{ Deliver() }:
+		m.Deliver()
+	}
+}
+
+func (f *fixture) settle() {
+	f.env.Cfg.Loop.Drain(nil)
+	f.env.Throttle.PassEnded(0)
+}
+
+func (f *fixture) tick() {
+	f.env.Tick++
+	f.Tick()
+	f.failing.Tick(true)
+	f.env.Wake()
+	f.settle()
+}
+
+func (f *fixture) commit(e *messages.Entry) {
+	e.Term = 1
+	f.state.Applied++
+	f.state.Add(1, rows.PutMessage(nil, e).Value, nil)
+	for _, turn := range e.GetTurns() {
+		for _, s := range turn.GetSends() {
+			f.sent[nameOf(s)] = apply.SendOf(actorOf(turn.GetKey()), s)
+			f.open[nameOf(s)] = s
+		}
+		f.Committed(turn, f.state.Applied)
+	}
+	f.env.Wake()
+}
+
+func (f *fixture) log() {
+	e := &messages.Entry{}
+	f.ReportDelivered(e)
+	for _, d := range e.GetDelivered() {
+		text := fmt.Sprintf("%d>%d: %d-%d", d.GetOffset()+1, d.GetPartition(), d.GetFrom(), d.GetSequence())
+		if d.OnlySender != nil {
+			text += " of " + f.erased[d.GetOnlySender()]
+		}
+		f.event("%s", text)
+	}
+	if len(e.GetDelivered()) > 0 {
+		f.commit(e)
+	}
+}
+
+// flush ends the write of rows that has begun, or makes a whole one.
+func (f *fixture) flush() {
+	if !f.state.Writing() {
+		f.store.Edit(f.state.Build(1)...)
+	}
+	f.state.Written(f.state.Base.GetIndex())
+	f.Written(f.state.Stored)
+}
+
+// submit takes an attempt. It must carry its whole send, and the numbers of its stream.
+func (f *fixture) submit(c *messages.Call, done func(*messages.Reply)) {
+	d := c.GetCause().GetDelivery()
+	got := &messages.Send{
+		Partition: partitionOf("", c.GetKey()), Sequence: d.GetSequence(), Kind: c.GetKind(), Key: c.GetKey(), Method: c.GetMethod(),
+		Payload: c.GetPayload(), IfRejected: d.GetIfRejected(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(),
+		ReplyTo: d.GetReplyTo(), CorrelationId: d.GetCorrelationId(), Trace: c.GetTrace(), Rejection: d.GetRejection(),
+	}
+	name := nameOf(got)
+	source := partitionOf("", d.GetFromKey())
+	lowWater := f.streams[streamID{offsetOf(d.GetFromKey()), got.GetPartition()}].done + 1
+	id := &messages.RequestID{Client: rows.SendSession(source), Sequence: d.GetSequence(), LowWater: lowWater}
+	if !proto.Equal(c.GetRequest(), id) || d.GetLowWater() != lowWater || d.GetSource() != source {
+		f.t.Errorf("%s has the wrong numbers: %v", name, c)
+	}
+	if !proto.Equal(got, f.sent[name]) && d.GetGiveUp() != failing.Discarded {
+		f.t.Errorf("%s arrives as {%v}, want {%v}", name, got, f.sent[name])
+	}
+	f.event("%s%s%s", name, unlessZero(" after %d", d.GetAfter()), unlessZero(" gives up (%s)", firstWords(d.GetGiveUp())))
+	f.attempts = append(f.attempts, attemptInFlight{name, done})
+}
+
+// answer ends a range of the attempts.
+func (f *fixture) answer(from, to int, reply string) {
+	if replies[reply] == nil {
+		f.t.Fatalf("unknown step or reply %q", reply)
+	}
+	for _, a := range f.attempts[from:to] {
+		if failing.Ends(replies[reply]) || reply == "expired" {
+			delete(f.open, a.name)
+		}
+		a.done(replies[reply])
+	}
+	f.attempts = slices.Delete(f.attempts, from, to)
+	f.settle()
+}
+
+func (f *fixture) startTopicTurn(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
+	if list := request.GetReceipts(); len(list) > 0 {
+		f.event("%s gets the receipt of %s%s", topic, list[0].GetKey(), unlessZero(" and %d more", len(list)-1))
+	}
+	if list := request.GetRetries(); len(list) > 0 {
+		f.event("%s retries %s%s", topic, list[0].GetKey(), unlessZero(" and %d more", len(list)-1))
+	}
+	if request.GetRetryAll() {
+		f.event("%s retries all", topic)
+	}
+	f.topicTurns = append(f.topicTurns, done)
+}
+
+func (f *fixture) endTopicTurns(reply string) {
+	for _, done := range f.topicTurns {
+		done(replies[reply])
+	}
+	f.topicTurns = nil
+}
+
+func (f *fixture) answerOperator(req *call.Request, reply *messages.Reply) {
+	list := &messages.FailingList{}
+	f.must(proto.Unmarshal(reply.GetPayload(), list))
+	if req.Call.GetQuestion().GetFailing().GetAction() != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED {
+		f.event("%d succeeded and %d discarded", list.GetSucceeded(), list.GetDiscarded())
+		return
+	}
+	for _, w := range list.GetWork() {
+		f.event("%s failed %d%s%s", w.GetKey(), w.GetAttempts(),
+			unlessZero(" with %d bytes", len(w.GetPayload())), unlessZero(" ahead of %d", w.GetBehind()))
+	}
+}
+
+func (f *fixture) require(holds bool, invariant string) {
+	if !holds {
+		f.t.Fatalf("after %v, this does not hold: %s", f.events, invariant)
+	}
+}
+
+// checkInvariants computes each count and index again from the sends.
+func (f *fixture) checkInvariants() {
+	waiting, inFlightTo, last := map[actors.ActorID]int{}, map[destination]int{}, map[pair]*outgoingSend{}
+	var count, loaded, loans int
+	for _, st := range f.streams {
+		var undelivered, inFlight, rejected int
+		bytes := streamBytes
+		for _, s := range st.sends {
+			bytes += s.weight
+			rejected += s.rejected
+			if s.inFlight {
+				inFlight++
+				inFlightTo[st.destinationOf(s)]++
+			}
+			if !s.delivered {
+				undelivered++
+				waiting[s.pair().from]++
+				last[s.pair()] = s
+			}
+			f.require(!s.delivered || s.after == nil, "a delivered send keeps no other in memory")
+		}
+		if t := st.tail; t != nil {
+			undelivered += t.count
+			bytes += min(len(t.senders), 1) * sendersBytes
+			for id, n := range t.senders {
+				waiting[id] += n
+				bytes += senderBytes + len(id.Key)
+			}
+			f.require(len(t.unwritten) == 0 || t.unwritten[0].index > f.state.Stored, "a tail drops its written sends")
+		}
+		if st.borrows {
+			loans++
+		}
+		count += undelivered
+		loaded += min(len(st.sends), 1)
+		f.require(st.undelivered == uint64(undelivered) && st.inFlight == inFlight, "a stream counts its sends")
+		f.require(st.bytes == bytes && st.rejected == rejected, "a stream counts its bytes")
+		f.require(len(st.sends) == 0 || st.done < st.sends[0].send.GetSequence(), "the low-water mark passes no open send")
+		f.require(len(st.exempt) == 0 || slices.Contains(st.sends, st.exempt[0]), "exempt sends are in memory")
+		f.require(listedOnceIf(st.throttled, f.throttled, st) && listedOnceIf(st.starved, f.starved, st), "the queues match the flags")
+	}
+	f.require(f.count == count && f.loaded == loaded && f.loans == loans, "the outbox counts its sends and streams")
+	f.require(maps.Equal(f.waiting, waiting) && maps.Equal(f.inFlightTo, inFlightTo), "the outbox counts by actor")
+	f.require(maps.Equal(f.last, last), "last has the newest send of each pair")
+	f.require(len(f.keptQueue) == len(f.keptFailures), "each kept failure has a check")
+	for _, k := range f.keptFailures {
+		f.require(f.keptQueue[k.index] == k, "a kept failure knows its place")
+	}
+	for range f.QueuedBefore(f.env.Tick) {
+		break // an iterator that continues would panic
+	}
+	for range f.NewestInTails(0, actorOf("news")) {
+		break
+	}
+}
+
+func listedOnceIf(flag bool, list []*stream, st *stream) bool {
+	i := slices.Index(list, st)
+	return flag == (i >= 0) && !slices.Contains(list[i+1:], st)
+}
+
+// drain lets all attempts succeed, and checks that nothing is lost or left.
+func (f *fixture) drain() {
+	if f.t.Failed() {
+		return
+	}
+	f.env.Throttle = shared.NewNode(shared.Config{}).Throttle
+	for start := f.env.Tick; !f.Idle() || len(f.pausedReceivers) > 0; f.log() {
+		f.require(f.env.Tick < start+10_000, "the outbox becomes idle")
+		f.events = nil
+		f.answer(0, len(f.attempts), "ok")
+		f.endTopicTurns("ok")
+		f.tick()
+	}
+	f.flush()
+	f.checkInvariants()
+	f.events = nil
+	f.operate(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)
+	for _, pt := range f.state.Partitions() {
+		f.must(f.Load(pt))
+	}
+	f.require(len(f.open) == 0, "all sends have arrived")
+	f.require(len(f.events)+len(f.streams) == 0, "no failure, stream or row is left")
+	f.require(len(f.unstored)+len(f.ready) == 0 && f.reread == 0, "no work is left")
+	f.set("others", 0)
+	f.set("kept", 0)
+	f.require(f.env.Sends.Load() == len(f.numbers)*numbersBytes && f.env.KeptFailures.Load() == 0, "only the numbers take memory")
+}
