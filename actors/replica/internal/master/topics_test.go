@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -91,5 +93,64 @@ func TestErasureTakesBackAFailingMessageBehindAFailingSend(t *testing.T) {
 	r.advance(30 * time.Second)
 	if r.done["fail secret"] > 0 {
 		t.Error("the erased message was delivered")
+	}
+}
+
+func TestOnlyATopicsContinuationWaitsForItsSends(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	sends := make([]*messages.Send, 5000)
+	for i := range sends {
+		sends[i] = &messages.Send{Partition: 1, Sequence: uint64(i + 1), Key: strconv.Itoa(i)}
+	}
+	f.outbox.Committed(&messages.Turn{Kind: protocol.TopicKind, Key: "busy", Sends: sends, Cause: &messages.Cause{}}, 1)
+	f.outbox.Pump()
+	for _, tc := range []struct {
+		topic, method string
+		refused       bool
+	}{{"busy", protocol.TopicContinue, true}, {"busy", protocol.TopicAcknowledge, false}, {"idle", protocol.TopicContinue, false}} {
+		turn := f.turnOf(guard.HiddenSend)
+		turn.req.Call.Method = tc.method
+		if got := f.refuseForPace(actors.ActorID{Kind: protocol.TopicKind, Key: tc.topic}, turn); (got != nil) != tc.refused {
+			t.Errorf("%s of %s got %v", tc.method, tc.topic, got)
+		}
+	}
+}
+
+func TestTopicGetsNoReceiptsWhileBackgroundWorkIsBlocked(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	r.outbox.TopicCommitted(&messages.Turn{Kind: protocol.TopicKind, Key: "news", Cause: r.turnOf(guard.Timer).req.Call.GetCause()})
+	before := r.ledger.pending
+	for turns, blocked := range []bool{true, false} {
+		r.mode.Set(shared.BlockPaused, blocked)
+		r.passReceipts()
+		if got := r.ledger.pending - before; got != turns {
+			t.Errorf("blocked: %t; %d turns have started", blocked, got)
+		}
+	}
+}
+
+func TestOnlyATopicCanMarkAMessageAsDiscarded(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	for _, tc := range []struct {
+		from   string
+		number uint64
+		want   bool
+	}{{protocol.TopicKind, 5, true}, {protocol.TopicKind, 6, false}, {"room", 5, false}} {
+		turn := r.turnOf(guard.Send)
+		h := protocol.TopicHeader{Number: tc.number, DiscardUntil: 5}
+		turn.Delivery.FromKind = tc.from
+		turn.Delivery.CorrelationId = h.Encode()
+		if got := turn.discardsIfFailing(); got != tc.want {
+			t.Errorf("message %d of a %s: got %t", tc.number, tc.from, got)
+		}
+	}
+}
+
+func TestUsersTurnsAreNotMistakenForThoseOfTopics(t *testing.T) {
+	users := &messages.Turn{Kind: "room", Method: protocol.TopicErase}
+	topics := &messages.Turn{Kind: protocol.TopicKind, Method: protocol.TopicErase}
+	got := []bool{ofTopic(users), isTopicTurn(users, protocol.TopicErase), isTopicTurn(topics, protocol.TopicPublish)}
+	if slices.Contains(got, true) || !isTopicTurn(topics, protocol.TopicErase) {
+		t.Errorf("got %v, want that only the topic's erasure matches", got)
 	}
 }
