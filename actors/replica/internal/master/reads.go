@@ -61,9 +61,10 @@ type readCheck struct {
 	context uint64
 	// reads is the number of reads in asked that wait for it and for no earlier check.
 	reads int
-	// tick and time are when it was sent, the time by query.Reader.CheckTime. sentAt is by the steady clock.
-	tick         uint64
-	time, sentAt int64
+	// tick, time and sentAt are when it was sent; sentAt is by the steady clock.
+	tick   uint64
+	time   query.AgeTime
+	sentAt int64
 }
 
 // checksPerTrip is how many checks start during the round trip to a distant majority.
@@ -121,6 +122,7 @@ func (rs *reads) holdReply(rd *read, g gatedReply) {
 func (rs *reads) holdUntil(saw *batch, rd *read, g gatedReply) {
 	rd.executed, rd.gated, rd.saw = true, g, saw
 	if rd.saw != nil {
+		// A caller now waits for this batch, even if only slow handlers have filled it.
 		rd.saw.urgent = true
 	}
 	if rs.env.Planted("stale-read") {
@@ -168,7 +170,7 @@ func (rs *reads) checkName(context uint64) []byte {
 func (rs *reads) confirm(context []byte, index uint64) {
 	at := slices.IndexFunc(rs.checks, func(c readCheck) bool { return bytes.Equal(context, rs.checkName(c.context)) })
 	if at < 0 {
-		return
+		return // the answer is late: ticked has replaced its check, or a later answer has covered it
 	}
 	rs.reader.Learned(rs.checks[at].time, index)
 	count := 0
@@ -207,6 +209,7 @@ func (rs *reads) tryAnswer(rd *read) {
 	if rd.answered || !rd.executed || !rd.confirmed {
 		return
 	}
+	// Index 0 means that the batch is not even proposed.
 	if b := rd.saw; b != nil && (b.index == 0 || b.index > rs.state.Applied) {
 		return
 	}
@@ -245,6 +248,7 @@ func (rs *reads) answerError(t *turn, reply *messages.Reply) {
 	}
 	rd := t.read
 	if rd == nil {
+		// The command stays in its session until the answer, so a repetition can't run while the error is on its way.
 		rd = rs.arrive()
 		rd.failed = t
 	}

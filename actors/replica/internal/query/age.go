@@ -23,16 +23,20 @@ type stateAge struct {
 	nonce, context uint64
 	// asked is when the check in flight started, 0 if there is none; askedAt is its tick. Once the check is
 	// confirmed, index is the entry that must be applied.
-	asked       int64
+	asked       AgeTime
 	askedAt     uint64
 	isConfirmed bool
 	index       uint64
 	// fresh is the start time of the newest check whose index is applied; 0 if there is none.
-	fresh int64
+	fresh AgeTime
 	// clock measures ages; seen is its newest reading.
 	clock ageClock
-	seen  int64
+	seen  AgeTime
 }
+
+// AgeTime is a reading of the clock that measures the age of a state, in nanoseconds. After a suspension it is ahead of
+// the steady clock. It has its own type so that the two can't be compared.
+type AgeTime int64
 
 // ageClock never runs slower than real time. A steady clock does: it stops while the machine sleeps. ageClock
 // detects that by the wall clock's growing lead over the steady clock.
@@ -42,19 +46,20 @@ type ageClock struct {
 	read        bool
 }
 
-func (c *ageClock) now(clock, steady int64) (now int64, leapt bool) {
+func (c *ageClock) now(clock, steady int64) (now AgeTime, leapt bool) {
 	lead := clock - steady
 	leapt = c.read && lead-c.lead > apply.LeapMin
 	if leapt {
 		c.slept += lead - c.lead
 	}
+	// A wall clock that was set back moves the baseline too. Otherwise it would hide the next sleep.
 	if leapt || !c.read || c.lead-lead > apply.LeapMin {
 		c.lead, c.read = lead, true
 	}
-	return steady + c.slept, leapt
+	return AgeTime(steady + c.slept), leapt
 }
 
-func (a *stateAge) now() int64 {
+func (a *stateAge) now() AgeTime {
 	now, leapt := a.clock.now(a.env.Cfg.Clock(), a.env.Cfg.Steady())
 	if leapt {
 		a.env.Reached("a clock jumped ahead on a replica that serves stale reads")
@@ -101,6 +106,7 @@ func (a *stateAge) name() []byte {
 // ticked gives up on a check whose answer is late, and starts a check every Limits.AgeTicks: after the
 // majority is lost, it is too late to ask.
 func (a *stateAge) ticked() {
+	// A confirmed check waits only for its entry, which asking again would not speed up.
 	if a.asked != 0 && !a.isConfirmed && a.env.Tick-a.askedAt > shared.ReadIndexTicks+a.env.TripTicks(2) {
 		a.forgetCheck()
 	}
@@ -122,11 +128,12 @@ func (r *Reader) Confirmed(context []byte, index uint64) bool {
 }
 
 // CheckTime returns the current time, for Learned.
-func (r *Reader) CheckTime() int64 { return r.stale.age.now() }
+func (r *Reader) CheckTime() AgeTime { return r.stale.age.now() }
 
 // Learned takes the result of a ReadIndex that the master started at a CheckTime. So a master
 // that has just lost its majority still knows the age of its state.
-func (r *Reader) Learned(asked int64, index uint64) {
+func (r *Reader) Learned(asked AgeTime, index uint64) {
+	// A check of the reader's own that is in flight keeps its place.
 	if a := &r.stale.age; a.asked == 0 && asked <= a.seen {
 		a.asked, a.askedAt, a.isConfirmed, a.index = asked, r.env.Tick, true, index
 		a.settle()

@@ -53,7 +53,7 @@ type Batch struct {
 	reader *staleReader
 	reads  []*staleRead // in the order of Batch.Turns
 	index  uint64
-	fresh  int64
+	fresh  AgeTime
 }
 
 // readTries limits how often a query is retried because the state changed under it. After that it
@@ -192,6 +192,7 @@ func (rs *staleReaders) finished(run *Batch) {
 	for i, rd := range run.reads {
 		t := &run.Turns[i]
 		if !t.Ran {
+			// Only a run on a state that has changed counts as a try.
 			rd.tries--
 		}
 		if !t.Ran || a.buckets.Stale() {
@@ -204,6 +205,7 @@ func (rs *staleReaders) finished(run *Batch) {
 		reply.DependsOnTime = t.Effects.DependsOnTime
 		rs.stale.answer(rd, reply, run.index, run.fresh)
 	}
+	// The activation is unusable, or shows a state that a commit has replaced.
 	if failed || a.buckets.Closed() {
 		rs.drop(a)
 		return

@@ -26,8 +26,10 @@ type staleReads struct {
 type staleRead struct {
 	req    *call.Request
 	method *actors.Method // nil for a question
-	// since is when the request arrived, by the ageClock; until is its deadline, by the steady clock.
-	since, until int64
+	// since is when the request arrived.
+	since AgeTime
+	// until is its deadline, by the steady clock.
+	until int64
 	// slept is ageClock.slept as of since.
 	slept int64
 	// tries counts how often the query ran on a state that changed in the meantime.
@@ -45,7 +47,7 @@ func takesStale(c *messages.Call) bool {
 
 // freshFor reports whether the state shows what a request must see.
 func (s *staleReads) freshFor(rd *staleRead) bool {
-	return s.age.fresh != 0 && s.age.fresh >= rd.since-int64(rd.req.Call.GetMaxLagMs())*1e6
+	return s.age.fresh != 0 && s.age.fresh >= rd.since-AgeTime(rd.req.Call.GetMaxLagMs())*1e6
 }
 
 // ticked rejects the requests that have waited too long.
@@ -77,14 +79,15 @@ func (s *staleReads) timeoutReason(rd *staleRead) string {
 
 // answer sends a reply that shows the state at an index, as confirmed by a check that started at
 // fresh. index is 0 for an error.
-func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
+func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh AgeTime) {
 	reply.Partition = s.env.PartitionOf(rd.req)
 	reply.Term = s.env.Term
 	if index != 0 {
 		now := s.age.now()
 		if leap := s.age.clock.slept - rd.slept; leap > 0 && rd.req.Call.GetMaxLagMs() > 0 {
 			// The state has aged while the request waited, maybe beyond its limit.
-			rd.since, rd.slept = rd.since+leap, s.age.clock.slept
+			rd.since += AgeTime(leap)
+			rd.slept = s.age.clock.slept
 			s.retry(rd)
 			return
 		}
@@ -174,6 +177,7 @@ func (r *Reader) Work() {
 			ask = true
 			s.waiting = append(s.waiting, rd)
 		case r.state.Applied < rd.req.Call.GetMinIndex():
+			// The entry arrives with the log, so a check would not help.
 			s.waiting = append(s.waiting, rd)
 		default:
 			r.runStale(rd)
@@ -191,6 +195,7 @@ func (r *Reader) runStale(rd *staleRead) {
 		return
 	}
 	if _, dues := r.OverdueExpiry(rd.req); dues != nil {
+		// Only the master can log the deletion of an expired actor.
 		r.stale.notMaster(rd)
 		return
 	}
