@@ -147,6 +147,7 @@ func (t *tableClient) expire() {
 		t.registering = 0
 	}
 	if t.pending != nil && t.pendingAt < lost {
+		// The command may have taken effect, so the table must be read again.
 		t.pending, t.stale = nil, true
 	}
 }

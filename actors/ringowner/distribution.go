@@ -37,6 +37,7 @@ func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
 		switch r := d.cluster.reports[id]; {
 		case r != nil && r.GetEpoch() >= table.GetEpoch():
 		case r != nil && r.GetTakesChanges() && before != nil && max(r.GetEpoch(), sent[id].epoch) == before.GetEpoch():
+			// A difference applies only to the table just before it.
 			d.send(ctx, id, change)
 		case r == nil && sent[id].epoch > 0 && len(table.GetMembers()) >= protocol.ManyMembers:
 			d.sent[id] = sent[id] // a new owner sends one whole table, and the next after the node's report

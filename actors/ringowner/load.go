@@ -42,6 +42,7 @@ func (l *loads) update(r *messages.ReplicaReport) {
 	c := count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
 	before, known := l.seen[g]
 	l.seen[g] = c
+	// Counters start again with each mastership, so only two reports of one term give a rate.
 	if !known || before.term != c.term || c.done < before.done || c.at <= before.at {
 		return
 	}
@@ -70,6 +71,7 @@ type exchange struct {
 // exchangeMasters lets the busiest nodes exchange masterships with the other nodes of their groups, if that
 // reduces their load considerably. Each node takes part in one exchange at most.
 func (l *loads) exchangeMasters() *command {
+	// While members or groups change, the measured loads say little about the loads afterwards.
 	if l.cfg.Manual || l.planner.movesBlocked() != "" || l.cluster.unsteady() != "" ||
 		l.now-l.exchanged < int64(l.cfg.Limits.LoadInterval) || slices.ContainsFunc(l.cluster.groups, changing) {
 		return nil

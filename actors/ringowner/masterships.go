@@ -143,6 +143,7 @@ func (ms *masterships) wantedMasters() map[protocol.GroupID]*messages.ReplicaAdd
 			masters[rs[0].GetNodeId()]++
 		}
 	}
+	// Substitutes are chosen in a second pass, when the counts include all preferred masters.
 	for _, a := range ms.cluster.groups {
 		g := protocol.GroupOf(a)
 		if all[g] != nil {

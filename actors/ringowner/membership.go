@@ -205,6 +205,7 @@ func (ms *membership) nextState(id string) (state messages.StandingState, reason
 			return messages.StandingState_STANDING_STATE_UNSPECIFIED, "it reports again", true
 		}
 	case now == messages.StandingState_STANDING_STATE_LEAVING:
+		// Its replicas move away in any case. As a dead member, it would return to service with its next reports.
 	case !ms.cluster.reporting(id) && silent >= after && ms.cluster.outageGrace(id) == 0:
 		return messages.StandingState_STANDING_STATE_DEAD, fmt.Sprintf("it has not reported for %v", silent.Round(time.Second)), true
 	case now == messages.StandingState_STANDING_STATE_UNSPECIFIED && ms.cluster.failures(id) >= limits.FailuresMax:

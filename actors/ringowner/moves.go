@@ -87,6 +87,7 @@ func (mv *mover) cancelMoves() *command {
 
 // cancelReason returns the reason to cancel a move, or nothing.
 func (mv *mover) cancelReason(a *messages.Assignment, m master) string {
+	// A master with an older table reports nothing about this target. In a joint configuration, the new replicas have votes already.
 	if len(a.GetTarget()) == 0 || !mv.cluster.reporting(m.node) || len(m.GetOutgoing()) > 0 || m.GetTableEpoch() < mv.targetSince(a) {
 		return ""
 	}
@@ -120,6 +121,7 @@ func (mv *mover) startMoves() *command {
 	traffic := newTraffic(mv.cluster.groups, masters)
 	waits := mv.planner.movesBlocked()
 	for _, s := range traffic.spread(mv.planner.dueSteps(), masters) {
+		// Only balancing can afford to wait for approval, or for further new nodes.
 		if !s.repair && waits != "" {
 			break
 		}
@@ -191,6 +193,7 @@ func (mv *mover) endPlan() *command {
 		for _, id := range nodesOf(want.GetTarget()) {
 			possible = possible && ring.MemberByID(mv.cluster.table, id) != nil && !excluded(mv.cluster.memberState(id))
 		}
+		// A target on a node that has left or died would keep the plan open forever.
 		if possible && !slices.Equal(nodesOf(a.GetReplicas()), nodesOf(want.GetTarget())) {
 			return nil
 		}

@@ -101,6 +101,7 @@ func (s *sizes) measure() (partitions []int, total uint64) {
 			s.bytes = 0 // a report from before a split counts the partitions of other groups too
 			return nil, 0
 		}
+		// A group of one partition can't be split.
 		if count > 1 && m.GetBytes() > max(s.bytes, uint64(s.cfg.Limits.SplitBytes)) {
 			s.largest = a.GetPartition()
 			s.bytes = m.GetBytes()

@@ -126,6 +126,7 @@ func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, boo
 			s.urgency, s.repair = urgentDead, true
 			s.reason = p.cluster.name(id) + " is dead"
 		case messages.StandingState_STANDING_STATE_LEAVING:
+			// A dead node or a missing replica is more urgent, and stays the reason.
 			if s.urgency == urgentBalance {
 				s.urgency, s.repair = urgentLeaving, true
 				s.reason = p.cluster.name(id) + " is being decommissioned"

@@ -93,7 +93,7 @@ func setState(tx *actors.Tx[*messages.Table], member *messages.Member, state mes
 func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*messages.RingChange, error) {
 	table := tx.State
 	if ring.IsFormer(table, m.GetNode()) && ring.MemberByID(table, m.GetNode()) == nil {
-		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
+		return &messages.RingChange{Epoch: table.GetEpoch()}, nil // a repeated removal succeeds
 	}
 	member, err := memberOf(table, m.GetNode())
 	if err != nil {

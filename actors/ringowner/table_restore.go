@@ -46,6 +46,7 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 		}
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	case m.GetDone() && same && table.GetRestoring() == 0:
+		// A repetition succeeds, because the first reply may have been lost.
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	case m.GetDone() && same:
 		table.Restoring = 0

@@ -67,6 +67,7 @@ func (t *tableDamages) first(version uint64, from, to []byte, back bool) (first 
 	for _, ranges := range [...][]lostRange{d.Lost, d.ended} {
 		for i := range ranges {
 			r := &ranges[i]
+			// A view from before the end of a loss still lacks the rows.
 			if (r.ended != 0 && r.ended <= version) || !r.damage().Overlaps(from, to) {
 				continue
 			}
@@ -96,6 +97,7 @@ func (t *tableDamages) after(writes []*rows.Write) *tableDamage {
 	next.version++
 	for _, w := range writes {
 		for i := range w.Ops {
+			// The keys of a lost range are unknown, so only a range deletion makes its contents certain again.
 			if op := &w.Ops[i]; op.Kind == rows.DeleteRange && bytes.Compare(op.Key, op.Value) < 0 {
 				changed = next.end(op.Key, op.Value) || changed
 			}

@@ -49,6 +49,7 @@ func (r *reclaimer) run(ctx context.Context) {
 	r.roundAt = time.Now()
 	// The pause is at least as long as the round, which leaves the disk to others half of the time.
 	for sched.Sleep(ctx, max(roundInterval, time.Since(r.roundAt))) == nil {
+		// Only the failure of the store is final. After any other error, the next round tries again.
 		if r.round(ctx) != nil && r.engine.Err() != nil {
 			return
 		}
@@ -65,8 +66,11 @@ func (r *reclaimer) round(ctx context.Context) (err error) {
 		return err
 	}
 	m := e.db.Metrics()
-	tolerance := max(toleranceMin, min(m.Table.Local.LiveSize, sectionBytes)/deletedShare,
-		uint64(float64(m.WAL.BytesIn-r.logged)*toleranceTime.Seconds()/elapsed.Seconds()))
+	// Garbage may stay if it is too little to pay for rewriting a section, or if the store is so busy that Pebble
+	// will soon flush and compact anyway.
+	worthCompacting := min(m.Table.Local.LiveSize, sectionBytes) / deletedShare
+	writtenSoon := uint64(float64(m.WAL.BytesIn-r.logged) * toleranceTime.Seconds() / elapsed.Seconds())
+	tolerance := max(toleranceMin, worthCompacting, writtenSoon)
 	r.logged = m.WAL.BytesIn
 	// A log is flushed when it has grown past the tolerance, and should then be reused.
 	logLimit := 2 * tolerance
@@ -100,6 +104,7 @@ func (r *reclaimer) flush(ctx context.Context) error {
 func (r *reclaimer) compact(ctx context.Context, m *pebble.Metrics, tolerance uint64) error {
 	upper := m.Table.Local.LiveSize - min(m.Table.Local.LiveSize, uint64(m.Levels[len(m.Levels)-1].TablesSize))
 	deleted := m.Table.Garbage.PointDeletionsBytesEstimate + m.Table.Garbage.RangeDeletionsBytesEstimate
+	// The metrics bound the garbage cheaply. Listing the tables costs more.
 	if upper+deleted < tolerance || m.Snapshots.Count > 0 {
 		return nil
 	}
@@ -154,6 +159,7 @@ func (d *deletions) take(db *pebble.DB) (deleted uint64, err error) {
 	d.points, d.ranges, d.dropped = 0, nil, false
 	d.mu.Unlock()
 	if dropped {
+		// Some ranges are unknown, so the estimate covers the whole store.
 		ranges = []pebble.KeyRange{{Start: []byte{0}, End: []byte{prefixEnd}}}
 	}
 	for _, span := range ranges {

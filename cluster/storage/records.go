@@ -50,7 +50,7 @@ func parseChunk(b []byte, log uint32) (c chunk) {
 	header := manifestHeader
 	switch {
 	case kind == 0 || kind > lastType || (kind < firstLogType) != (log == 0):
-		return c
+		return c // manifests and logs use separate types, so a type of the other file is damage too
 	case kind >= firstSyncType:
 		header = syncHeader
 	case kind >= firstLogType:

@@ -83,12 +83,14 @@ func (e *Engine) scanRest(s *rowScan) (err error) {
 	case !s.back && bytes.Compare(from, lost.From) < 0:
 		it.SetBounds(from, lost.From)
 	default:
+		// The scan starts inside the lost range.
 		s.result = e.damage.readError(lost.damage())
 		return nil
 	}
 	if err := e.visitAll(s, it); err != nil {
 		return err
 	}
+	// The visitor wants more rows. Ending without an error would pass the lost ones off as absent.
 	if s.result == nil && lost != nil {
 		s.result = e.damage.readError(lost.damage())
 	}

@@ -25,6 +25,7 @@ func (r *fileRepair) verify() (mark, error) {
 	name := fsys.PathBase(found.ManifestFilename)
 	var manifest mark
 	manifest.number, _ = manifestNumber(name)
+	// The mark of another manifest says nothing about the length of this one.
 	if manifest.number == marked.number {
 		manifest = marked
 	}

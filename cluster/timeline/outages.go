@@ -63,13 +63,19 @@ func outagesOf(all []sighting) []*outage {
 	for i := range all {
 		s := &all[i]
 		if s.Change == Started {
-			if known := boots[s.Node]; (s.Boot == known && known > 1) || (s.Boot < known && s.observer != s.Node) {
+			// Every node reports a restart, the others only when their tables show it. But a node with a new disk counts
+			// its boots from 1 again. So a first boot is never a duplicate, and a node's own report is never outdated.
+			known := boots[s.Node]
+			duplicate := s.Boot == known && known > 1
+			outdated := s.Boot < known && s.observer != s.Node
+			if duplicate || outdated {
 				continue
 			}
 			boots[s.Node] = s.Boot
 		}
 		o := newest[s.Node]
 		if o == nil || !o.includes(s) {
+			// A first link and a first start end no outage. A later start proves one, even if no node saw it begin.
 			if s.Change == LinkUp || (s.Change == Started && s.Boot <= 1) {
 				continue
 			}
@@ -107,6 +113,7 @@ func (o *outage) add(s *sighting) {
 // mirrors reports whether this outage is only the other side of another one: to a node that
 // is isolated or paused, all others seem to fail.
 func (o *outage) mirrors(other *outage) bool {
+	// The side with more witnesses is believed. A shutdown or a restart proves that this node was really away.
 	if len(o.observers) >= len(other.observers) || o.graceful || o.restart != nil || !slices.Contains(o.observers, other.node) {
 		return false
 	}

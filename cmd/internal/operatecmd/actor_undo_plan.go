@@ -212,6 +212,7 @@ func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (pre
 		a.entry, a.inEntry = t.Index, 0
 	}
 	a.inEntry++
+	// Once the history has begun, it needs every change, even one from before the period.
 	if len(a.changes) == 0 && !inSelected && t.Time.Before(s.since.Time) {
 		return true
 	}
@@ -232,8 +233,7 @@ func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (pre
 	return false
 }
 
-// countingChanges links and returns the changes that are still in effect, the newest first. An upgrade changes only the
-// form of a state.
+// countingChanges links and returns the changes that are still in effect, the newest first.
 func (a *plannedActor) countingChanges() (counting []*change) {
 	byID := map[string]*change{}
 	for _, c := range a.changes {
@@ -242,8 +242,12 @@ func (a *plannedActor) countingChanges() (counting []*change) {
 	var next *change
 	for _, c := range slices.Backward(a.changes) {
 		switch reverted := byID[c.undoes]; {
-		case c.canceled, c.Method == messages.MethodUpgrade && !c.selected:
+		case c.canceled: // by a later undo, which this loop has passed
+		case c.Method == messages.MethodUpgrade && !c.selected:
+			// An upgrade changes only the form of a state, so it must not block the undo of earlier changes.
 		case reverted != nil && (!c.selected || reverted.selected):
+			// A change and its undo cancel out. But if only the undo is selected, the operator wants to revert
+			// that repair, so both count.
 			c.canceled, reverted.canceled = true, true
 		default:
 			c.next, next = next, c
@@ -264,15 +268,26 @@ func (plan *undoPlan) check(step *undoStep) string {
 		return step.obstacle
 	}
 	step.obstacle = plan.ownObstacle(step)
-	step.checked = true
+	step.checked = true // many paths can lead to one transaction
 	for _, c := range step.changes {
-		if step.obstacle == "" && c.next != nil && ((!c.next.step.selected && !plan.selection.overwrite) || plan.check(c.next.step) != "") {
+		if step.obstacle == "" && c.next != nil && plan.blocksEarlier(c.next.step) {
 			step.obstacle = c.next.staysText()
 		}
 	}
 	return step.obstacle
 }
 
+// blocksEarlier reports whether a step keeps the earlier changes of its actors from being undone. An undo puts back the
+// data from before a change, so it also wipes out all later changes of that actor.
+func (plan *undoPlan) blocksEarlier(later *undoStep) bool {
+	if !later.selected && !plan.selection.overwrite {
+		return true // a good turn would be lost
+	}
+	// The step may go, unless it has an obstacle itself. Through transactions, that can be at any other actor.
+	return plan.check(later) != ""
+}
+
+// ownObstacle is check without the later steps.
 func (plan *undoPlan) ownObstacle(step *undoStep) string {
 	for _, c := range step.changes {
 		switch {
@@ -281,6 +296,7 @@ func (plan *undoPlan) ownObstacle(step *undoStep) string {
 		case c.erased():
 			return term.Printable(c.Actor.String()) + " was erased at " + clockText(c.actor.erasure.Time)
 		}
+		// The deletion would also end a subscription or a watch that a good turn began.
 		if later, found := plan.related.first(c.Actor); found && !plan.selection.overwrite && c.undoDeletes() {
 			return (&change{Part: later}).staysText()
 		}
@@ -288,6 +304,7 @@ func (plan *undoPlan) ownObstacle(step *undoStep) string {
 	inStep := func(id actors.ActorID) bool {
 		return slices.ContainsFunc(step.changes, func(c *change) bool { return c.Actor == id })
 	}
+	// Undoing only the known turns would split the transaction.
 	if tx := step.changes[0].transaction; tx != nil && splitText(tx, inStep) != "" {
 		return "some of its turns are before the base backup, or not archived yet"
 	}

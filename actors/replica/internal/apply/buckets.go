@@ -38,6 +38,7 @@ func (c *changes) removeBuckets(id actors.ActorID) {
 	case err != nil && !errors.Is(err, rows.ErrStop) && !rows.IsDamage(err):
 		panic(fmt.Errorf("partition %d: read the buckets of %s: %w", c.pt.Number, id, err))
 	case err != nil, c.env.Fails("replica.listBuckets"):
+		// The list is incomplete, because of its limits or of damage.
 		c.ops.removeRange(from, to)
 	default:
 		c.env.ReachedIf(len(stored) > 0, "the stored bucket entries of an actor were deleted one by one")

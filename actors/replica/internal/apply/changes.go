@@ -56,6 +56,7 @@ type stateRow struct {
 func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := emptyChanges(pt.changedActors, pt.changedRows)
 	c.env, c.group, c.pt, c.space, c.next = pt.env, g, pt, pt.Space, g.next
+	// The first partition keeps its numbers in the group's own applied row.
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
 	}
@@ -115,6 +116,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	if d := change.GetDelta(); d != nil {
 		before, known := c.before(id)
 		if !known {
+			// A delta is useless without its base. The row stays damaged until a repair or a whole state replaces it.
 			c.states[id] = stateRow{lost: true}
 			return
 		}
@@ -155,6 +157,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 		var err error
 		s, err = c.pt.StoredSession(client)
 		if s != nil {
+			// The stored row predates the erasures of this write, and sessionPass skips the sessions that changed.
 			s.Erase(&c.erased)
 		} else if err != nil {
 			c.loseSession(client)
@@ -199,6 +202,7 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 }
 
 func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
+	// The due time is part of that row's key, so a new time does not overwrite it.
 	if was := change.GetWasDue(); was != 0 {
 		c.ops.remove(rows.DueKey(c.space, was, id, change.GetName()))
 	}
@@ -213,6 +217,7 @@ func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
 
 func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 	number := uint32(0)
+	// All turns of an entry share one sequence of numbers.
 	if n := len(c.emitted); n > 0 && c.emitted[n-1].at.Index == index {
 		number = c.emitted[n-1].at.Number + 1
 	}

@@ -141,6 +141,7 @@ func (s *State) Now() int64 {
 // newestTime is the time of the newest applied entry. It decodes no turns.
 func (s *State) newestTime() int64 {
 	for _, e := range slices.Backward(s.entries) {
+		// A void entry never reaches the rows, so its time does not count.
 		if term, time, err := rows.EffectsTime(e.data); err == nil && term == e.term {
 			return time
 		}

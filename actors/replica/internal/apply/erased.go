@@ -68,7 +68,7 @@ const (
 	EraseCopiesMethod = "EraseCopies"
 )
 
-// ErasesAnswers reports whether a method is one of those.
+// ErasesAnswers reports whether a send asks its partition to erase stored answers.
 func ErasesAnswers(kind, method string) bool {
 	return kind == actors.SubscriptionKind &&
 		(method == EraseRejectionsMethod || method == EraseAllRejectionsMethod || method == EraseCopiesMethod)
@@ -77,7 +77,8 @@ func ErasesAnswers(kind, method string) bool {
 // Erases reports whether a turn erases its actor, or answers.
 func Erases(t *messages.Turn) bool { return t.Erasure != nil || ErasesAnswers(t.Kind, t.Method) }
 
-// AddTurn is Add for a turn that Erases.
+// AddTurn adds what a turn erases: its own actor, or the answers here that may have data of the erased actor that sent it.
+// [Erases] must be true for the turn.
 func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 	if t.Erasure != nil {
 		e.Add(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, index)
@@ -90,7 +91,7 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 		e.allRejections = index
 	case EraseCopiesMethod:
 		e.addTag(sender, index)
-	default:
+	default: // EraseRejectionsMethod
 		if e.byOrigin == nil {
 			e.byOrigin = map[uint32]uint64{}
 		}
@@ -101,6 +102,7 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 // upTo returns the newest entry that erases an answer with a tag and a rejection; 0 if there is none.
 func (e *Erased) upTo(actor uint32, why *messages.Rejection) uint64 {
 	index := max(e.byTag[actor], e.byOrigin[why.GetOrigin()])
+	// A rejection without a message has no data to erase.
 	if why.GetMessage() != "" {
 		return max(index, e.allRejections)
 	}
@@ -122,6 +124,7 @@ func (e *Erased) Forget(index uint64) {
 
 // Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
+	// An uncommitted answer, or one of a later entry, follows the erasure. Fences and erased answers have no data left.
 	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.upTo(a.Actor, a.Rejection) {
 		return a
 	}

@@ -41,6 +41,7 @@ func (g *groupChanges) finishErasures() {
 // their number, and must not depend on when a replica writes its rows.
 func (c *changes) eraseEvents() error {
 	from, to := rows.EventSpan(c.space)
+	// The store does not have the events of this write yet, so the scan below would miss them.
 	for i := range c.ops.points {
 		if op := &c.ops.points[i]; op.Kind == rows.Put && bytes.HasPrefix(op.Key, from) {
 			left, err := c.erasedEvent(op.Key, op.Value)
@@ -53,7 +54,7 @@ func (c *changes) eraseEvents() error {
 		}
 	}
 	if c.discarded {
-		return nil
+		return nil // writing an emptied event would bring back a row that the discard deletes
 	}
 	return c.scanReadable(from, to, func(key, value []byte) error {
 		left, err := c.erasedEvent(key, value)
@@ -70,6 +71,7 @@ func (c *changes) erasedEvent(key, value []byte) (*messages.EventRow, error) {
 	if err != nil {
 		return nil, rows.Corrupt("event", key, err)
 	}
+	// A later event belongs to a new actor with the same key. For an actor that was not erased, the index is 0.
 	if binary.BigEndian.Uint64(key[len(key)-positionBytes:]) > c.erased.byID[actors.ActorID{Kind: string(kind), Key: string(actor)}] {
 		return nil, nil
 	}

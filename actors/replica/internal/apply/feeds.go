@@ -45,6 +45,7 @@ func (c *changes) updateFeed(cursor string, u *messages.FeedUpdate, time int64, 
 	case b != nil && b.GetEpoch() == u.GetEpoch():
 		// After a recovery, a former master can report changes that this log has lost.
 		b.Delivered = min(u.GetAfter(), b.GetNewest())
+		// The change of an erasure has the erased key, so its removal does not wait for a full batch.
 		if u.GetRemove() || b.GetDelivered()-b.GetRemoved() >= removedAtOnce || b.GetErasure() > b.GetRemoved() {
 			c.removeChanges(b, b.GetDelivered(), time, index)
 		}
@@ -163,6 +164,7 @@ func (c *changes) eraseChanges() error {
 		to := c.pt.changeKey(b, b.GetErasure())
 		for i := range c.ops.points {
 			op := &c.ops.points[i]
+			// The store does not have the changes of this write yet, so the scan below would miss them.
 			if op.Kind == rows.Put && bytes.Compare(op.Key, from) >= 0 && bytes.Compare(op.Key, to) < 0 && c.isErased(b, op.Value) {
 				op.Op = rows.Op{Kind: rows.Delete, Key: op.Key}
 			}

@@ -200,6 +200,8 @@ func (s *State) FlushDue(logBytes int) bool {
 	p, limits := &s.progress, &s.env.Cfg.Limits
 	due := p.bytes > limits.FlushBytes || p.urgent > s.Base.GetIndex()
 	if s.env.Every(limits.FlushTicks) {
+		// Waiting pays only while further entries change the same rows. It costs readers an index of the
+		// entries, and keeps the log long.
 		quiet, read := s.Applied == p.seen, s.recent.turns != nil
 		late := s.env.Tick-p.wroteAt >= limits.BusyFlushTicks || logBytes > limits.LogBytesMax
 		due = due || quiet || read || late || p.coming.mostlyNew()

@@ -102,6 +102,7 @@ func (g *groupChanges) expire() {
 	sweep := g.sweeps()
 	g.finishSessions(sweep)
 	for _, pt := range g.partitions {
+		// Events age with the group's time, even in a partition without changes.
 		if g.parts[pt.Offset] != nil || pt.Base.GetEvents() > 0 {
 			g.of(pt.Offset).expireEvents()
 		}

@@ -101,6 +101,7 @@ func (s *IndexSpan) Scan(from, to []byte, descending bool, visit func(key, value
 	}
 	err := scan(rows.Key(s.space, from), rows.Key(s.space, to), func(key, value []byte) error {
 		key = rows.RelativeKey(key)
+		// An unwritten change replaces the stored row; visitWaiting shows it if it is a put.
 		if err := visitWaiting(key); err != nil || s.waiting[string(key)] != nil {
 			return err
 		}

@@ -92,6 +92,7 @@ func (l *opList) appendPoints(ops []rows.Op) []rows.Op {
 		}
 		covering = slices.DeleteFunc(covering, func(r listedOp) bool { return bytes.Compare(r.Value, first.Key) <= 0 })
 		removed := slices.ContainsFunc(covering, func(r listedOp) bool { return r.order > last.order })
+		// A row that these operations both create and delete was never in the store, so it needs no deletion.
 		if !removed && (last.Kind == rows.Put || !first.creates) {
 			ops = append(ops, last.Op)
 		}

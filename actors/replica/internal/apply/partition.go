@@ -68,6 +68,7 @@ func (pt *Partition) Actor(id actors.ActorID) (*messages.ActorRow, error) {
 		if err != nil {
 			return nil, err
 		}
+		// A pending write may have stored some of the deltas already.
 		turns = slices.DeleteFunc(turns, func(t *messages.Turn) bool { return t.GetVersion() <= row.GetVersion() })
 	}
 	for _, t := range turns {
@@ -97,6 +98,7 @@ func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) 
 	}
 	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if t.GetState().GetDeleted() {
+			// Declared schedules belong to the program, and outlive the actor's state.
 			maps.DeleteFunc(timers, func(name string, _ *messages.TimerChange) bool { return !protocol.IsScheduleTimer(name) })
 		}
 		for _, change := range t.GetTimers() {

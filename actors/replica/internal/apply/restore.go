@@ -37,6 +37,7 @@ func (s *State) WaitsForRestore() string {
 				"repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'",
 				pt.Number, p.GetBackup())
 		case s.Stored < p.GetIndex() || table.GetEpoch() <= p.GetEpoch():
+			// A new master loads from the rows, and an abort can still discard them until the table has a later epoch.
 			return fmt.Sprintf("partition %d has just been restored; retry later", pt.Number)
 		}
 	}
@@ -73,6 +74,7 @@ func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 func AdvanceRestore(
 	p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64,
 ) (*messages.RestoreProgress, *messages.BackupChunk, error) {
+	// A repeated or foreign chunk would corrupt the rows and the running checksum. Before the first chunk, any backup may start.
 	if s.GetNumber() != p.GetNext() || p.GetComplete() || (p != nil && p.GetBackup() != s.GetBackup()) {
 		return nil, nil, fmt.Errorf("chunk %d of the backup %s is out of order", s.GetNumber(), s.GetBackup())
 	}
@@ -80,6 +82,7 @@ func AdvanceRestore(
 	if err != nil {
 		return nil, nil, err
 	}
+	// The step only says what its sender meant to send. The chunk's own header reveals a file that was mixed up, or a failed backup.
 	if c.GetPartition() != partition || s.GetPartition() != partition || c.GetNumber() != s.GetNumber() ||
 		c.GetLast() != s.GetLast() || c.GetFailure() != "" {
 		return nil, nil, fmt.Errorf("found chunk %d of partition %d instead of chunk %d of partition %d",
@@ -107,6 +110,7 @@ func AdvanceRestore(
 			rows.NoteRestoredEvent(next, parsed)
 		}
 	}
+	// Each chunk was valid alone. Only the totals show that together they are the whole partition.
 	if s.GetLast() && (next.GetRows() != c.GetTotalRows() || next.GetChecksum() != c.GetTotalChecksum() || c.GetApplied() == nil) {
 		return nil, nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x",
 			next.GetRows(), next.GetChecksum(), c.GetTotalRows(), c.GetTotalChecksum())
@@ -165,9 +169,10 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	for _, row := range chunk.GetRows() {
 		parsed, err := rows.Parse(row)
 		shared.Invariant(err == nil, "parse a verified row: %v", err)
-		if (parsed.Sort == "send" && c.env.Planted("restore-without-outbox")) ||
+		lostByDefect := (parsed.Sort == "send" && c.env.Planted("restore-without-outbox")) ||
 			(parsed.Sort == "prepared" && c.env.Planted("restore-without-prepared")) ||
-			(parsed.Sort == "session" && c.env.Planted("restore-without-sessions")) {
+			(parsed.Sort == "session" && c.env.Planted("restore-without-sessions"))
+		if lostByDefect {
 			continue
 		}
 		switch v := parsed.Value.(type) {
@@ -256,6 +261,7 @@ func (c *changes) mergeSession(s *Session) *Session {
 
 // restoreApplied copies the applied row of the backup, except the log's own numbers.
 func (c *changes) restoreApplied(a *messages.AppliedRow) {
+	// Restored timers and events must not lie in the future of the log. As a leap, the jump ages no session.
 	if leap := a.GetTime() - c.group.next.GetTime(); leap > 0 {
 		c.group.next.Time += leap
 		c.group.next.Leaps += leap

@@ -107,6 +107,7 @@ func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) 
 // answer, and reuse its memory.
 func (s *Session) addReusing(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
 	a := s.Answers.Get(s.LowWater)
+	// The oldest answer is free only if this request confirms it.
 	if a == nil || s.LowWater == 0 || t.GetRequest().GetLowWater() <= s.LowWater {
 		a = new(Answer)
 	}
@@ -133,6 +134,7 @@ func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, r
 			a.Rejection = &messages.Rejection{Code: a.Rejection.GetCode()}
 		}
 	}
+	// The client's mark may have passed a request while it ran. Nothing would ever remove that answer.
 	if a.Sequence >= s.LowWater || a.Sequence == 0 {
 		s.Answers.Add(a.Sequence, a)
 		s.replyBytes += a.bytes()
@@ -152,6 +154,7 @@ func (s *Session) RaiseLowWater(lowWater uint64) {
 	if lowWater <= s.LowWater {
 		return
 	}
+	// Walk whichever is shorter, the gap or the answers: a mark may jump by any distance.
 	if lowWater-s.LowWater <= uint64(s.Answers.Count) {
 		for q := s.LowWater; q < lowWater; q++ {
 			s.forget(q)

@@ -49,7 +49,10 @@ func (g *groupChanges) finishSessions(sweep bool) { g.passSessions(sweep, math.M
 func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 	p, size := &g.sessionPass, 0
 	for ; p.offset < len(g.parts); p.offset, p.from = p.offset+1, nil {
-		if c := g.parts[p.offset]; (c != nil && c.discarded) || (!sweep && (c == nil || c.erased.Empty())) {
+		c := g.parts[p.offset]
+		erases := c != nil && !c.erased.Empty()
+		discarded := c != nil && c.discarded // rewriting a session would bring its row back
+		if discarded || (!sweep && !erases) {
 			continue
 		}
 		err := g.of(uint32(p.offset)).scanSessions(p.from, sweep, func(op rows.Op) error {

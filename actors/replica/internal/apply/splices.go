@@ -25,6 +25,7 @@ func (e *loggedEntry) splice(value []byte) *rows.Splice {
 		return nil
 	}
 	from := reflect.ValueOf(&value[0]).Pointer() - reflect.ValueOf(&e.data[0]).Pointer()
+	// The difference is unsigned, so this also catches a value that lies before the data.
 	if from >= uintptr(len(e.data)) {
 		return &rows.Splice{Data: value}
 	}

@@ -70,6 +70,7 @@ func (c *changes) task(id uint64) *messages.Work {
 	row := &messages.Work{}
 	value, found, err := c.env.Cfg.Store.Get(rows.WorkKey(c.space, id))
 	if rows.IsDamage(err) {
+		// The change depends on the damaged row, so only a repair can supply the result.
 		c.ops.add(rows.Op{Kind: rows.Lose, Key: rows.WorkKey(c.space, id)})
 		return nil
 	}

@@ -42,6 +42,7 @@ func (mb *Member) forgetFormerMembers() {
 		}
 	}
 	for _, id := range sortedKeys(mb.roster.peers.node) {
+		// A replica that the table wants is about to be added, which needs its node.
 		if !slices.Contains(ids, id) && !mb.roster.placement.wanted(id) && id != mb.env.ID {
 			delete(mb.roster.peers.node, id)
 			delete(mb.sender.trailing, id)
@@ -51,6 +52,7 @@ func (mb *Member) forgetFormerMembers() {
 		}
 	}
 	if l := mb.raft.leading; l != nil {
+		// The witness and the learners' records were about the previous configuration.
 		l.progress = moveProgress{}
 	}
 }

@@ -45,6 +45,7 @@ func (e *election) ticked() {
 	e.campaign()
 	if e.standAt > 0 && e.env.Tick >= e.standAt {
 		e.standAt = 0
+		// If an election has begun or ended since the plan, another candidate would only disturb it.
 		if e.raft.lead == 0 && e.raft.role == raft.StateFollower && !e.transfers.leaving {
 			e.stand()
 		}
@@ -66,6 +67,7 @@ func (e *election) tickRaft() {
 		}
 		return
 	}
+	// heardAt may be ahead of the tick; see ticksArrived.
 	if e.env.Tick <= e.heardAt || e.isSkipped() {
 		return
 	}
@@ -121,6 +123,7 @@ func (e *election) plan(dead uint64) {
 	}
 	e.standAt = e.env.Tick + 1 + (rankTicks+e.env.TripTicks(2))*rank
 	e.env.Reached("a slave planned an election because a link broke")
+	// The first in line has nobody to wait for, so the failover need not lose a tick.
 	if rank == 0 && !e.transfers.leaving {
 		e.standAt = 0
 		e.raft.advance()
@@ -130,6 +133,7 @@ func (e *election) plan(dead uint64) {
 
 // campaign repeats the first election of a new group: the other replicas may not exist yet.
 func (e *election) campaign() {
+	// A candidate has won its pre-vote, so a majority exists. Standing again would discard its votes.
 	if e.campaigns == 0 || e.raft.lead != 0 || e.raft.role == raft.StateCandidate {
 		e.campaigns = 0
 		return

@@ -59,6 +59,7 @@ func (s *groupState) next() step {
 	if len(s.outgoing) > 0 {
 		return s.nextInJoint()
 	}
+	// Unwanted learners go first: that changes no majority, and promotions would wait for them and give them votes.
 	for _, id := range s.learners {
 		if !slices.Contains(s.want, id) {
 			return step{kind: stepRemove, id: id}
@@ -100,6 +101,7 @@ func (s *groupState) promotions() (st step) {
 // nextInJoint leaves the joint configuration. A joint configuration cannot be canceled. If the table has
 // changed, only the later steps follow the new table.
 func (s *groupState) nextInJoint() step {
+	// A master that left the joint configuration without a vote would leave its group without a master, so it transfers first.
 	if slices.Contains(s.incoming, s.self) {
 		return step{kind: stepLeave}
 	}
@@ -118,6 +120,7 @@ func (s *groupState) candidates() []uint64 {
 			ids = append(ids, id)
 		}
 	}
+	// A voter that a newer table no longer wants is the last resort. Only an incoming voter can end the joint configuration.
 	for _, id := range s.incoming {
 		if !slices.Contains(ids, id) && able(id) {
 			ids = append(ids, id)

@@ -56,6 +56,7 @@ func (mv *moves) allowed() bool {
 
 // ticked takes the next step of the group, if there is one.
 func (mv *moves) ticked() {
+	// A table that is older than the configuration would undo a newer move.
 	if mv.roster.placement.assignment == nil || mv.roster.placement.epoch < mv.roster.conf.epoch || mv.roster.splitDue() ||
 		mv.done() {
 		mv.raft.leading.progress.step = step{}
@@ -164,7 +165,7 @@ func (mv *moves) change(name string, cc *pb.ConfChangeV2, added ...uint64) {
 	l := mv.raft.leading
 	mv.raft.advance() // log.Last is exact only when raft has nothing pending
 	if l == nil || mv.raft.leading != l {
-		return
+		return // advancing has ended the term
 	}
 	mv.env.At("replica.before-" + name)
 	if err := mv.raft.ProposeConfChange(cc); err != nil {
@@ -189,6 +190,7 @@ func (mv *moves) transfer(candidates []uint64) {
 		return
 	}
 	progress := mv.raft.Status().Progress
+	// Each try starts with the next candidate, so one that never takes over can't block the move.
 	for range candidates {
 		id := candidates[l.moveTries%len(candidates)]
 		l.moveTries++

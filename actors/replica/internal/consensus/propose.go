@@ -20,6 +20,7 @@ func (mb *Member) Propose(data []byte) (index uint64, err error) {
 	index, mb.raft.proposed = mb.raft.log.Last+1, data
 	l := mb.raft.leading
 	l.proposals.add(mb.env.Tick)
+	// Any entry after the change can be the witness, which saves an empty one.
 	if l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
 		l.progress.witness = index
 	}

@@ -20,6 +20,7 @@ func (mb *Member) Advance() {
 		rd := mb.raft.Ready()
 		mb.roleChanged(rd.SoftState, rd.HardState)
 		for _, s := range rd.ReadStates {
+			// The reader and the master both ask for read indexes, and the length of the context tells whose this is.
 			if mb.reader.Confirmed(s.RequestCtx, s.Index) || mb.raft.leading == nil {
 				continue
 			}
@@ -70,6 +71,7 @@ func (mb *Member) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 		clear(mb.sender.trailing)
 		mb.raft.unsettled = nil // their senders repeat them
 	}
+	// Raft may have lost and regained the leadership between two calls, so the role alone is not enough.
 	if l := mb.raft.leading; l != nil && (mb.raft.role != raft.StateLeader || l.term != mb.env.Term) {
 		mb.EndTerm()
 	}
@@ -184,6 +186,7 @@ func (mb *Member) apply(entries []*pb.Entry) {
 		mb.observeApplied(e)
 		switch e.GetType() {
 		case pb.EntryNormal:
+			// A new leader's first entry and a witness have no effects.
 			if len(e.GetData()) > 0 {
 				var decoded *messages.Entry
 				if mb.raft.leading != nil {

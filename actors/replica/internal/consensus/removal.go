@@ -56,6 +56,7 @@ func (rm *removal) ticked() {
 		return
 	}
 	nodes := map[string]bool{}
+	// Only the master answers, and this replica no longer hears from it. So it asks every node that may have it.
 	for _, a := range slices.Concat(rm.roster.placement.assignment.GetReplicas(), rm.roster.placement.assignment.GetTarget()) {
 		nodes[a.GetNodeId()] = true
 	}
@@ -93,7 +94,7 @@ func (rm *removal) answered(m *messages.ReplicaGone) {
 func (rm *removal) check(c *messages.ReplicaCheck) {
 	id := c.GetReplicaId()
 	if rm.roster.placement.assignment == nil || rm.roster.placement.epoch < rm.roster.conf.epoch {
-		return
+		return // this master's table is outdated, so it can't tell whether the replica is wanted
 	}
 	if rm.roster.placement.wanted(id) || slices.Contains(members(rm.roster.conf.state), id) || !rm.moves.allowed() {
 		return
@@ -106,6 +107,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 		return
 	}
 	if !rm.moves.majorityKnows() {
+		// The replica asks again. By then, the witness shows who has the configuration.
 		rm.moves.addWitness()
 		return
 	}

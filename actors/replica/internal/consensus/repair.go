@@ -65,9 +65,11 @@ func (rp *repairer) ticked() {
 	if (len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil) || rp.env.Planted("damage-forgotten") {
 		return
 	}
+	// A round ends when its time is up, or when nothing of its response is left to write.
 	if r := rp.round; r != nil &&
 		(rp.env.Tick-r.began > roundTicks || (r.answered && rp.state.Replacement() == nil && !rp.state.Writing())) {
 		if !r.answered || rp.state.Replacement() != nil {
+			// This voter was silent, or its rows could not be written in time.
 			rp.turn, rp.late = rp.turn+1, false
 		}
 		rp.endRound()
@@ -197,9 +199,11 @@ func (rp *repairer) answered(m *messages.RepairResponse) {
 	case applied == nil || !rp.fits(m):
 		rp.turn++
 	case applied.GetIndex() < round.minIndex:
+		// The voter lags, so its rows may be outdated.
 		rp.takeUnchanged(m.GetRanges())
 		rp.turn++
 	case applied.GetIndex() < rp.state.Base.GetIndex():
+		// This replica has written newer rows since it asked. Under load that would happen every time, unless writes wait.
 		rp.late = true
 	case len(m.GetRanges()) > 0:
 		rp.state.Replace(&apply.Replacement{Applied: applied, Ranges: m.GetRanges()})

@@ -11,6 +11,7 @@ import (
 
 // Flush submits the rows of the applied entries, as far as they fit into memory, unless such a write is pending.
 func (mb *Member) Flush() {
+	// A repair needs a write even without new entries.
 	if mb.state.Writing() || !mb.repairs.allowsFlush() || mb.env.Stopped ||
 		(mb.state.Applied == mb.state.Base.GetIndex() && !mb.state.ReplacementDue()) || mb.env.Fails("replica.postponeRows") {
 		return
@@ -45,7 +46,7 @@ func (mb *Member) Flush() {
 func (mb *Member) rowsWritten(index uint64) {
 	mb.env.At("replica.rowsWritten")
 	if !mb.state.Written(index) {
-		return
+		return // a snapshot has replaced these rows
 	}
 	mb.raft.log.RowsWritten(mb.state.Base)
 	if mb.raft.leading != nil {

@@ -103,6 +103,7 @@ func (sn *snapshotReceiver) answerOutOfOrder(c *messages.SnapshotChunk, in *inco
 
 // beginIncoming starts a stream with its first piece; false refuses it.
 func (sn *snapshotReceiver) beginIncoming(c *messages.SnapshotChunk) bool {
+	// A delayed piece of an old master or attempt must not displace a newer stream.
 	if c.GetNumber() != 0 || c.GetTerm() < sn.env.Term || !sn.newest.before(attemptOf(c)) {
 		return false
 	}
@@ -133,6 +134,7 @@ func (sn *snapshotReceiver) ticked() {
 		in.touched = sn.env.Tick
 	}
 	idle := sn.env.Tick - in.touched
+	// The slot is free for other groups, but the rows stay: the master may still resume.
 	if !in.parked && idle > sn.env.Cfg.Limits.SnapshotStallTicks {
 		in.parked = true
 		sn.host.streams.receiving.Add(-1)
@@ -182,6 +184,7 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 	if err := proto.Unmarshal(c.GetRaftMessage(), m); err != nil {
 		return nil, fmt.Errorf("decode raft's message: %w", err)
 	}
+	// Raft trusts this message, so it must describe exactly the rows that have arrived.
 	if m.GetType() != pb.MsgSnap || m.GetFrom() != in.from || m.GetTo() != self ||
 		m.GetSnapshot().GetMetadata().GetIndex() != in.index || c.GetApplied().GetIndex() != in.index ||
 		len(c.GetApplied().GetOthers()) != int(c.GetOthers()) {

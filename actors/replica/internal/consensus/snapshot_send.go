@@ -254,6 +254,7 @@ func (sn *snapshotSender) piece(o *outgoing, read pieceRows) (c *messages.Snapsh
 	}
 	at := o.marks[o.next]
 	after := mark{from: read.next, rows: at.rows + uint64(len(c.Rows)), checksum: rows.RunningChecksum(at.checksum, c.Checksum)}
+	// A repeated piece has its mark already.
 	if o.next == o.read() {
 		o.marks = append(o.marks, after)
 	}
@@ -272,7 +273,7 @@ func (sn *snapshotSender) piece(o *outgoing, read pieceRows) (c *messages.Snapsh
 func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 	o := sn.outgoing[a.GetToReplica()]
 	if o == nil || o.attempt != a.GetAttempt() || o.index() != a.GetIndex() {
-		return
+		return // the answer is about an earlier stream
 	}
 	switch {
 	case a.GetRefused():
@@ -315,6 +316,7 @@ func (sn *snapshotSender) checkTrailing(id uint64) {
 	if match > t.match {
 		t.match, t.touched = match, sn.env.Tick
 	}
+	// A slave that makes no progress must not keep the log forever.
 	if t.match >= t.until || sn.env.Tick-t.touched > sn.env.Cfg.Limits.SnapshotStallTicks {
 		delete(sn.trailing, id)
 	}
@@ -346,6 +348,7 @@ func (sn *snapshotSender) ticked() {
 		case o.away && idle > limits.SnapshotAwayTicks, !o.away && idle > limits.SnapshotStallTicks:
 			sn.failOutgoing(id)
 		case o.next > o.acked && !o.away && sn.env.Tick-o.sent >= limits.SnapshotRepeatTicks:
+			// A piece or its answer was lost, and the receiver takes pieces only in order.
 			sn.env.Reached("pieces of a snapshot were sent again")
 			o.rewind()
 			sn.sendPieces(o)

@@ -77,10 +77,12 @@ func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 		if drained && tr.roster.nodes.drained[tr.env.Cfg.NodeID] {
 			break
 		}
+		// Incoming voters come first, because an outgoing one would have to transfer again.
 		for _, half := range [][]uint64{tr.roster.conf.state.GetVoters(), tr.roster.conf.state.GetVotersOutgoing()} {
 			best, match := uint64(0), uint64(0)
 			for _, id := range slices.Sorted(slices.Values(half)) {
 				p, node := progress[id], tr.roster.peers.node[id]
+				// Without a match, the replica has confirmed no entry to this master.
 				if id != tr.env.ID && tr.roster.nodes.drained[node] == drained && tr.canTakeOver(id) && p.Match > 0 &&
 					(best == 0 || cmp.Or(tr.roster.rank(best)-tr.roster.rank(id), cmp.Compare(p.Match, match)) > 0) {
 					best, match = id, p.Match
@@ -110,6 +112,7 @@ func (tr *transfers) advance() {
 		tr.abort()
 		return
 	}
+	// A slow handler must not keep the whole group from serving. Its turn runs again at the next master.
 	if !t.handedToRaft && tr.env.Tick-t.began >= drainTicks {
 		tr.raft.leading.master.ReturnTurns()
 	}

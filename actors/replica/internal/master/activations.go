@@ -124,6 +124,7 @@ func (as *activations) makeRoom() {
 	for as.pool.Len() >= as.state.ForAll(as.env.Cfg.Limits.Activations) || as.env.Fails("replica.letGo") {
 		a, ok := as.pool.LeastRecent()
 		if !ok {
+			// All actors are busy. The limits of requests bound their number.
 			return
 		}
 		as.env.Reached("an actor was passivated to make room")
@@ -133,6 +134,7 @@ func (as *activations) makeRoom() {
 
 // markIdle records that an actor has no requests, so that it may be passivated to free memory.
 func (as *activations) markIdle(a *activation) {
+	// Passivation would lose the actor's locks, and the turns at a gate refer to this activation.
 	if !a.locked() && !a.crowd.waits() && as.pool.Idle(a, as.env.Cfg.Steady()) {
 		as.weigh(a)
 		as.shrink()
@@ -165,6 +167,7 @@ func (as *activations) passivateExpired() {
 // passivate removes an idle actor from memory; its next request activates it again.
 func (as *activations) passivate(a *activation) {
 	as.release(a)
+	// Timers that the store lacks stay in memory after their actor has left.
 	if b := a.timersChanged; b != nil && (b.index == 0 || b.index > as.state.Stored) {
 		as.releasedTimers += a.timerBytes
 	}

@@ -67,6 +67,7 @@ func (m *Master) noteBlocked() {
 // Pending is the number of unanswered requests, without those that wait for a transaction or for answers. These may
 // need this group to serve again.
 func (m *Master) Pending() int {
+	// A question for an outcome may concern one of the waiting requests, and would then wait as long.
 	if waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests() + m.asks.waitingRequests(); waiting > 0 {
 		return m.ledger.pending - waiting - len(m.dedup.outcomes)
 	}
@@ -93,6 +94,7 @@ func (m *Master) admitTurn(t *turn) {
 	if m.env.Observed() {
 		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
 	}
+	// These four cases run no handler. They come first, because they must work even if the program lacks the method.
 	if d := t.Delivery; d.GetGiveUp() != "" {
 		why := rejectionOfGivenUp(d)
 		if why.GetCode() == protocol.TakenBack {
@@ -129,6 +131,7 @@ func (m *Master) admitTurn(t *turn) {
 			t.Method = current
 		}
 	}
+	// An operator must be able to delete the actors of a kind that the program has dropped.
 	if c.GetDelete() && m.env.Cfg.Behaviors[id.Kind] == nil {
 		b, problem = m.active.standIn(t, id, problem)
 	}
@@ -185,6 +188,7 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 	m.ledger.started(req)
 	q := req.Call.GetQuestion()
 	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
+	// Permits, unlocks and hurries skip the limits: they let waiting work continue, so a refusal would prolong an overload.
 	if q.GetPermits() != nil && m.limiter != nil {
 		m.limiter.ask(req)
 		return

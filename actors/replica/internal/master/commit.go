@@ -42,10 +42,12 @@ func (m *Master) openIsDue() bool {
 	n := len(b.entry.GetTurns())
 	switch {
 	case m.pipeline.full():
+		// The batch would only wait in the queue. While it is open, further turns can share its entry.
 		return false
 	case m.mode.Is(shared.BlockPaused):
 		return n > 0 // no other requests arrive
 	case n == 0:
+		// Deliveries normally reach the log with other turns. An idle group needs an entry just for them.
 		return m.outbox.Overdue()
 	}
 	return m.host.Rounds.Join(m.env, &b.round, n, b.urgent)
@@ -131,6 +133,7 @@ func (m *Master) ProposeSplit(starts []uint64) (index uint64, ok bool) {
 // nil for any other entry.
 func (m *Master) Proposed(index, term uint64) *messages.Entry {
 	for _, b := range m.pipeline.inFlight {
+		// Another master's entry may have replaced the proposal at that index.
 		if b.index == index && term == m.ledger.term {
 			return b.entry
 		}
@@ -141,6 +144,7 @@ func (m *Master) Proposed(index, term uint64) *messages.Entry {
 // Committed releases what waited for the entries up to an index. term is the term of the entry at that index.
 func (m *Master) Committed(index, term uint64) {
 	if m.mode.Is(shared.BlockLoading) {
+		// Only the commit of an entry of this term shows that all entries of earlier masters are settled.
 		if term == m.ledger.term && m.mode.Allows(shared.ActivityLoad) {
 			m.load()
 		}
@@ -167,6 +171,7 @@ func (m *Master) sendReplies(b *batch) {
 	m.env.At("replica.committed")
 	for _, t := range b.entry.GetTurns() {
 		m.ledger.parts[t.GetOffset()].turns++
+		// If a later batch has a turn of the partition, queries must still wait for that one.
 		if newest := &m.pipeline.newest[t.GetOffset()]; *newest == b {
 			*newest = nil
 		}

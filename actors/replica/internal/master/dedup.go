@@ -68,6 +68,8 @@ func (d *dedup) check(t *turn) bool {
 		return false
 	}
 	delivery, ofClient := t.Delivery, t.Delivery == nil && t.Atomic == nil
+	// A mark above 1 proves that the session once existed, yet neither the rows nor this master know it.
+	// The sessions of sends never expire.
 	if ofClient && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")
 		d.reads.answerError(t, &messages.Reply{
@@ -103,6 +105,7 @@ func (d *dedup) check(t *turn) bool {
 	if t.subjectTo(guard.SendOrder) && !d.admitDelivery(t, delivery) {
 		return false
 	}
+	// Only a client can fail to confirm its answers, and only a client can start a new session.
 	if ofClient && s.full() {
 		d.reads.answerError(t, s.fullReply())
 		return false
@@ -119,6 +122,7 @@ func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 		return true
 	}
 	s := d.sessions.get(t.pt, t.req.Call.GetRequest().GetClient())
+	// A predecessor that has not run yet is enough: it is ahead in the queue, and its failure returns the sends behind it.
 	if after < s.LowWater || s.Answers.Get(after) != nil || s.running.Get(after) != nil {
 		return true
 	}
@@ -128,6 +132,7 @@ func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 
 // replay repeats the stored answer, but not before the original is committed.
 func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
+	// Fences and erased answers have no digest to compare.
 	if !a.Fenced && !a.Erased && !t.repeats(a.Digest, a.Content) {
 		d.reads.answerError(t, conflict())
 		return

@@ -55,6 +55,8 @@ func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 	for last := protowire.Number(0); len(b) > 0; {
 		number, kind, n := protowire.ConsumeTag(b)
 		f := d.Fields().ByNumber(number)
+		// A padded tag, or a field that repeats or is out of order, is not canonical. For unknown fields,
+		// lists and oneofs, only decoding can tell.
 		if n != protowire.SizeTag(number) || number <= last || f == nil || f.IsList() || f.ContainingOneof() != nil {
 			return false
 		}
@@ -68,6 +70,7 @@ func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 			b = b[n:]
 		case protowire.BytesType:
 			v, n := protowire.ConsumeBytes(b)
+			// The canonical form omits empty values and pads no length. A nested message has many encodings of its own.
 			if len(v) == 0 || n != protowire.SizeBytes(len(v)) ||
 				(f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind) {
 				return false

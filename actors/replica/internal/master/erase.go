@@ -80,6 +80,7 @@ func (m *Master) completeErasures(b *batch) {
 		}
 	}
 	m.outbox.EachStored(func(s *messages.Send) { note(actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}, s) })
+	// The outbox learns of sends only at their commit.
 	for _, uncommitted := range append(slices.Clip(m.pipeline.inFlight), b) {
 		for _, t := range uncommitted.entry.GetTurns() {
 			for _, s := range t.GetSends() {

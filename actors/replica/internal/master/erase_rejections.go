@@ -63,7 +63,7 @@ func mayHaveOldRejections(table *messages.Table) bool {
 func (rc *recorder) addNote(pt *apply.Partition, client []byte, number uint64) bool {
 	s := rc.sessions.get(pt, client)
 	if s.unreadable != nil {
-		return true
+		return true // a damaged session needs no note, because notedPartitions then returns all partitions
 	}
 	if s.Answers.Get(number) != nil {
 		return false

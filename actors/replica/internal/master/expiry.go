@@ -18,11 +18,12 @@ import (
 
 // expireFirst puts the deletion of an expired actor at the head of its batch.
 func (rn *runner) expireFirst(a *activation, run *turnRun) {
+	// An actor without a readable state takes only turns that need none; see guard.Unreadable. An expiry is not among them.
 	if !shared.Expires(a.Behavior) || a.damaged || (run.Start != nil && run.Start.Unreadable) {
 		return
 	}
 	if len(run.requests) == 1 && run.requests[0].Fired.GetName() == protocol.ExpiryTimer {
-		return
+		return // the batch is the expiry itself
 	}
 	for i, due := range rn.env.OverdueExpiry(a.Behavior, a.timers, run.Now.UnixNano()) {
 		if rn.hasTimelyCommand(run, due) {
@@ -36,6 +37,7 @@ func (rn *runner) expireFirst(a *activation, run *turnRun) {
 
 // noteArrival notes the time of a turn that will restart its actor's period. A timer has its due time instead.
 func (rn *runner) noteArrival(a *activation, t *turn) {
+	// Only the handler of a command restarts the period. A turn that is queued again keeps its first time.
 	if shared.Expires(a.Behavior) && t.arrived == 0 && t.Fired == nil && t.NeedsState() && !t.Method.Query {
 		t.arrived = rn.clock.Now()
 	}
@@ -70,11 +72,13 @@ func (rn *runner) hasExpired(a *activation) bool {
 func (m *Master) answerAfterExpiry(req *call.Request, answer func()) {
 	id, dues := m.reader.OverdueExpiry(req)
 	pt := m.ledger.partOf(req).Partition
+	// A newer version may have a longer period, so this program must not delete its actors.
 	if dues == nil || m.kinds.newer.versionOf(pt, id) > 0 {
 		answer()
 		return
 	}
 	if !m.mode.Allows(shared.ActivityBackground) {
+		// The deletion is a new turn, which a pause, a transfer or a split would have to wait for.
 		m.ledger.redirect(req)
 		return
 	}

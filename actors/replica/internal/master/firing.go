@@ -100,6 +100,7 @@ func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 	case timers.Find(list, t.Fired) == nil:
 		f.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 	case t.Fired.GetGiveUp() && (a == nil || a.prepared == nil):
+		// Without a behavior, no activation can remove the timer. A prepared turn may still change it, so the discard waits for that.
 		e := &messages.Turn{Kind: d.Actor.Kind, Key: d.Actor.Key, Timers: []*messages.TimerChange{{Name: d.Name, WasDue: d.At}}}
 		f.sets.Change(t.pt, d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
 		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})
@@ -119,6 +120,7 @@ func (f *firing) timersOf(d *timers.Due) ([]*messages.TimerChange, error) {
 
 // retry fires a timer again after a pause, because its turn changed nothing.
 func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
+	// A refusal for overload says nothing about the timer, so operators don't see it as failing work.
 	if d.Failure == nil && failing.Fails(reply) {
 		list, _ := f.timersOf(d) // the record of a damaged timer has no method
 		timer := timers.Find(list, &messages.Fired{Name: d.Name, Due: d.At}).GetTimer()
@@ -156,6 +158,7 @@ func (e *timerEnded) Deliver() {
 	} else if !f.queue.Skip(d) {
 		f.retry(d, e.reply)
 	}
+	// The slot is free now. Waiting for the next tick would limit a backlog to one window per tick.
 	if f.mode.Allows(shared.ActivityBackground) {
 		f.fireReady()
 	}

@@ -77,6 +77,7 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 		return states, complete
 	}
 	for id, unwritten := range ix.unwritten.all() {
+		// Only keys in the range of this scan count. A later key would move the build past stored actors that it has not seen.
 		if unwritten.offset == ix.pt.Offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
 			if unwritten.damage != nil {
 				return nil, false

@@ -80,14 +80,17 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	if len(ix.all)+len(ix.missing) == 0 || (!done.Deleted && !writesState(a, done)) {
 		return
 	}
+	// Creating an index closes the open entry, which would split a local transaction.
 	if !done.Deleted && !ix.pipeline.keepsOpen {
 		ix.createFor(a)
 	}
 	if a.damaged {
+		// The old state is unknown, so its entries can't be computed.
 		ix.removeEntriesOf(a.ID)
 	}
 	existed, exists := a.version > 0 && !a.damaged, !done.Deleted
 	for _, x := range ix.all {
+		// A build indexes the actors beyond its position when it gets there. Unchanged fields have the same entries.
 		if x.row.GetKind() != a.ID.Kind || !rows.IndexCovers(x.row, a.ID.Key) ||
 			(existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State)) {
 			continue
@@ -143,6 +146,7 @@ func (ix *indexes) ticked() {
 	for i, x := range ix.all {
 		switch {
 		case x.unused && ix.env.Tick-ix.loadedAt >= ix.env.Cfg.Limits.UnusedIndexTicks:
+			// The delay saves a new build if a master with another program needs the index again, as in a rolling upgrade.
 			ix.all = slices.Delete(ix.all, i, i+1)
 			ix.drop(x)
 			return

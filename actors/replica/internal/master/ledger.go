@@ -130,6 +130,7 @@ func (l *ledger) end() {
 // timers and tasks, so that neither class can block the other.
 func (l *ledger) counterOf(req *call.Request) *int {
 	part := l.partOf(req)
+	// A read lock travels as a cause, but a client has asked for it.
 	if cause := req.Call.GetCause(); cause != nil && cause.GetLock() == nil {
 		return &part.caused
 	}
@@ -171,6 +172,7 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 	l.finished(req)
 	reply.Partition = l.env.PartitionOf(req)
 	reply.Term = l.term
+	// These two codes send the caller to another master, so they must not name this node.
 	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER &&
 		reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
 		reply.MasterNode = l.env.Cfg.NodeID
@@ -184,6 +186,7 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 
 // abandon answers a turn whose effects are dropped.
 func (l *ledger) abandon(t *turn, reply *messages.Reply) {
+	// NOT_MASTER promises that the request did not run, but the next master may finish a prepared turn that is in the log.
 	if t.logged && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
 		reply.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 	}

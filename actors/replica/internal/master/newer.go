@@ -94,6 +94,7 @@ func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 
 // committed notes a committed turn, which may have deleted or replaced a newer actor.
 func (n *newerActors) committed(t *messages.Turn) {
+	// No handler runs on a newer actor, so only a deletion or a put can lower the count. A running scan may have passed the actor.
 	if k := n.find(t.GetKind()); k != nil &&
 		(t.GetState().GetDeleted() || t.GetMethod() == messages.MethodPut) && (k.count > 0 || k.scan != nil) {
 		k.changed = true

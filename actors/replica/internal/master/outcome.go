@@ -79,6 +79,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	if t := s.running.Get(id.GetSequence()); t != nil {
 		d.env.Reached("an outcome was asked for while the request ran")
 		refusal := d.active.pool.Get(t.actor()).refusalOfStalled(d.env)
+		// A stalled transaction may last as long as an outage, and waiting questions would fill the partition's queue.
 		if refusal != nil {
 			d.ledger.answer(req, refusal)
 		}
@@ -87,6 +88,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	unknown := s.Touched == 0 && !s.seen
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())
 	tooOld := ask.GetAgeMs() > uint64(d.env.Cfg.Limits.SessionTTL)/1e6
+	// The request may have run although its answer is gone, and a fence would claim that it has not.
 	if passed || (unknown && id.GetLowWater() > 1) || tooOld {
 		// A master that was cut off may not know what its successor does.
 		d.reads.arriveQuestion(req, func() {
@@ -100,6 +102,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 		return true
 	}
 	if s.full() {
+		// A fence takes the place of an answer.
 		d.ledger.answer(req, s.fullReply())
 		return true
 	}

@@ -50,6 +50,7 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 // ordinary reports whether appendTurn can encode a turn. Masters create their turns, so only a
 // request ID can have unknown fields.
 func ordinary(t *messages.Turn) bool {
+	// appendTurn has no code for these fields, nor for a state that is empty, deleted or a delta.
 	if (t.State != nil && len(t.State.GetWhole()) == 0) || t.Rejection != nil || t.Cause != nil || t.Fenced ||
 		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil || t.Local != nil {
 		return false

@@ -192,6 +192,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	} else if d := t.decision; d != nil {
 		e.Decides, e.After = true, d.after
 	}
+	// A decision only passes on the rejection of a later actor, whose own turn has written the notes.
 	if t.decision == nil && t.Atomic != nil && mayHaveData(e.GetRejection()) {
 		rc.noteRejection(t)
 	}
@@ -248,6 +249,7 @@ func (rc *recorder) appendUnanswered(t *turn, e *messages.Turn, size int) {
 }
 
 func (rc *recorder) closeIfFull() {
+	// The turns of a local transaction are atomic only because they share one entry.
 	if rc.pipeline.open.bytes > rc.env.Cfg.Limits.EntryBytes && !rc.pipeline.keepsOpen {
 		rc.env.Reached("an entry was full")
 		rc.pipeline.closeOpen()
@@ -362,7 +364,7 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 	trace := t.req.Span.Context()
 	trace.Hops++
 	if trace.GetHops() > library.HopsMax {
-		return 0
+		return 0 // actors that keep sending to each other would otherwise make an endless trace
 	}
 	n := 0
 	for _, s := range e.GetSends() {

@@ -85,6 +85,7 @@ func (run *turnRun) Deliver() {
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
 	rn.noteArrival(a, t)
+	// Each of the three has disposed of the turn: it has joined the running batch, or has its answer.
 	if rn.replacesRecalled(a, t) || rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
 	}
@@ -114,7 +115,7 @@ const batchTurnsMax = 256
 func (rn *runner) start(a *activation) {
 	rn.noteLongQueue(a)
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
-		return
+		return // whatever ends the batch or the transaction calls start again
 	}
 	if len(rn.asks.sequences)+len(rn.asks.contended) > 0 {
 		rn.asks.divert(a)
@@ -133,7 +134,7 @@ func (rn *runner) start(a *activation) {
 		return
 	}
 	if len(a.readLocks) > 0 && a.frontQueries() == 0 {
-		return
+		return // the end of the last read lock calls start again
 	}
 	run := rn.host.spareRuns.get()
 	run.act, run.runner = a, rn
@@ -173,10 +174,12 @@ func (a *activation) takeBatch() (batch []*turn) {
 	if len(a.readLocks) > 0 {
 		n = min(n, a.frontQueries())
 	} else if i := slices.IndexFunc(a.queue[:n], a.mayLock); i >= 0 {
+		// A batch that ends with a reader also keeps later commands from changing what it has just locked.
 		n = i + 1
 	}
 	batch = slices.Clip(a.queue[:n])
 	a.queue = a.queue[n:]
+	// An empty rest would keep the array, and with it the finished turns.
 	if len(a.queue) == 0 {
 		a.queue = nil
 	}
@@ -246,6 +249,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 		change := timers.Find(a.timers, t.Fired)
 		timer := change.GetTimer()
 		if timer == nil {
+			// OK makes the queue of timers forget this firing. A new due time has its own.
 			rn.env.Reached("a timer was changed just before it fired")
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 			return true
@@ -255,6 +259,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 			return true
 		}
 		method, ok := a.Behavior.Method(timer.GetMethod())
+		// A discard and an expiry run no handler, so they need no method.
 		if !ok && !t.Fired.GetGiveUp() && !protocol.IsExpiry(change) {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
 				"%s has no method %q, which its timer %q calls", a.ID.Kind, timer.GetMethod(), t.Fired.GetName())})
@@ -292,6 +297,7 @@ func (rn *runner) finished(run *turnRun) {
 	a := run.act
 	rn.env.At("replica.turnsDone")
 	if rn.closed || a.running != run {
+		// Whoever took the batch from its actor has answered or requeued its turns.
 		rn.env.Reached("turns ended after their mastership")
 		return
 	}
@@ -328,6 +334,7 @@ func (rn *runner) finished(run *turnRun) {
 			failed = append(failed, t)
 		default:
 			rn.takeResult(run, i)
+			// A turn that waits for answers has not failed. The sends behind it wait with it.
 			if done.Err != nil && protocol.Unanswered(done.Err) == nil {
 				failed = append(failed, t)
 			}
@@ -336,11 +343,13 @@ func (rn *runner) finished(run *turnRun) {
 	if len(unrun) > 0 {
 		a.requeue(unrun)
 	}
+	// This follows requeue, because the unrun turns may include later sends of the same lane.
 	for _, t := range failed {
 		if t.Delivery != nil {
 			rn.returnSendsBehind(a, t)
 		}
 	}
+	// These turns were queued before the batch locked the actor, so enqueue has not checked them for deadlocks.
 	if a.locked() && !rn.env.Planted("lock-queue-unchecked") {
 		rn.checkQueue(a)
 	}
@@ -379,6 +388,7 @@ func (rn *runner) runsAgain(run *turnRun, i int) bool {
 		}
 		return true
 	}
+	// No repair is coming, and the deletion is the only way out of the damage. It gets one more run, which skips the unreadable rows.
 	if t.req.Call.GetDelete() && !t.DespiteDamage && rn.env.Unrepaired(err) {
 		t.DespiteDamage = true
 		a.queue = append(a.queue, t)
@@ -459,6 +469,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		t.took = done.Took
 		rn.transactions.recordLocal(a, t, &done.Effects, reply)
 	default:
+		// The method no longer predicts a lock. A rejection shows nothing, because it discards any atomic sends.
 		if a.prepares == t.Method && done.Effects.Rejection == nil {
 			a.prepares = nil
 		}
@@ -477,6 +488,7 @@ func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
 	}
 	t.drop(reply)
 	b := rn.pipeline.newest[t.pt.Offset]
+	// The cluster retries its own work, so this failure is not final, and needs no check of the majority.
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
 		g := gatedReply{req, cloneReply(reply)}
 		if b == nil {

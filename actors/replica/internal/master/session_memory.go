@@ -50,6 +50,7 @@ func (ss *sessions) sortFresh() {
 	for _, s := range fresh {
 		switch {
 		case s.seen || s.changed != nil || s.Touched != 0:
+			// Dropping a session that was only seen would make its client's next request look expired.
 			ss.kept = append(ss.kept, s)
 		case s.running.Count > 0:
 			ss.fresh = append(ss.fresh, s)

@@ -74,6 +74,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	if err != nil {
 		return &session{unreadable: err}
 	}
+	// The row outlasts its session until a sweep, so its age decides.
 	if stored == nil || (!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL) {
 		stored = apply.NewSession(string(client))
 	}
@@ -103,6 +104,7 @@ func (ss *sessions) addUncommitted(s *session, t *messages.Turn, b *batch) {
 // idempotency key. A new request keeps id, so a master that ignores aliases still recognizes its
 // retries.
 func (ss *sessions) knownID(pt *apply.Partition, id *messages.RequestID, alias []byte) *messages.RequestID {
+	// Only idempotency keys have aliases. If both names are in use, the request's own wins.
 	if len(alias) == 0 || id.GetSequence() != 0 || !ss.keyUsed(pt, alias) || ss.keyUsed(pt, id.GetClient()) {
 		return id
 	}
@@ -113,7 +115,7 @@ func (ss *sessions) knownID(pt *apply.Partition, id *messages.RequestID, alias [
 // nothing in memory for an unused key.
 func (ss *sessions) keyUsed(pt *apply.Partition, key []byte) bool {
 	if apply.IsClusterSession(string(key)) {
-		return false
+		return false // an alias comes from a client, and must not reach the answers of sends
 	}
 	if ss.byID[sessionID{pt.Offset, string(key)}] == nil {
 		if stored, err := pt.StoredSession(string(key)); stored == nil && err == nil {

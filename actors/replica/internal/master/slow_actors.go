@@ -84,6 +84,7 @@ func (rn *runner) noteLongQueue(a *activation) {
 func (rn *runner) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
 	n := 0
 	for _, a := range rn.longQueues {
+		// The list is pruned only at ticks, so a queue may have shrunk since. An actor gets no allowance for its own queue.
 		if a.running != nil && a.hasLongQueue() && a.pt == pt && a.ID != id {
 			n += len(a.queue)
 		}
@@ -100,6 +101,7 @@ func (rn *runner) isSlow(a *activation) bool {
 // all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node, many fast turns
 // happen to span a tick.
 func (rn *runner) overtakes(a *activation, query *call.Request) bool {
+	// A read lock is kept in the activation, so its query must run there.
 	if !rn.isSlow(a) || !rn.mayReadCommitted(a) || query.Call.GetCause().GetLock() != nil {
 		return false
 	}
@@ -121,6 +123,8 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
+	// Other actors may already show the effects of a prepared turn, so the committed state would be stale. A
+	// single query follows the rule for new ones, which spares a live query the cost.
 	if a.prepared != nil || !rn.mayReadCommitted(a) || (len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req)) {
 		return
 	}

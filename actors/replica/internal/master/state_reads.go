@@ -55,6 +55,7 @@ func (rn *runner) awaitsState(a *activation) bool {
 	if a.stored != nil {
 		return !a.stored.done
 	}
+	// The store's row of an unwritten actor is outdated, and the newest state is in memory anyway.
 	if rn.env.Cfg.Background == nil || rn.ledger.pending <= 1 || rn.active.unwritten.get(a.ID) != nil {
 		return false
 	}

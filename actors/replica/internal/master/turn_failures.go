@@ -22,6 +22,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
 	rn.verdicts.turnFailed(t, reason, false)
+	// The outbox, the timers and the tasks count their own failures, and report them as failing work.
 	if t.subjectTo(guard.Quarantine) {
 		rn.failures.AddRequest(rn.env.Tick, a.ID, quarantineKey(t.req.Call))
 	}
@@ -83,6 +84,7 @@ func (rn *runner) abortTurn(a *activation) {
 // backsOffFrom reports whether an actor's backoff concerns a turn. It spares what may end the failures.
 func (a *activation) backsOffFrom(t *turn) bool {
 	runsHandler := t.subjectTo(guard.Backoff) && t.NeedsState()
+	// A watcher's send may repair the actor. A message that an operator has discarded ends even if its handler fails again.
 	return runsHandler && !a.watchedBy(t) && !t.discardsIfFailing()
 }
 

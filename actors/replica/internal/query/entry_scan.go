@@ -90,7 +90,7 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 			return nil, nil, err
 		}
 		if i == 0 || taken == 0 {
-			continue
+			continue // the hits are still in order, so there is nothing to merge
 		}
 		hits = slices.DeleteFunc(hits, func(h hit) bool { return beyond(h.position) })
 		slices.SortFunc(hits, func(a, b hit) int { return s.compare(a.position, b.position) })

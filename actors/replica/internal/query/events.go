@@ -182,6 +182,7 @@ func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
 	if !p.After(a.at) {
 		return nil
 	}
+	// The store keeps an erased actor's events until the next write of rows.
 	if !a.wants(e.GetKind(), e.GetKey()) || p.Index <= a.state.ErasedUpTo(actors.ActorID{Kind: e.GetKind(), Key: e.GetKey()}) {
 		a.skip(p)
 		return nil
@@ -190,6 +191,7 @@ func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
 	if a.ask.GetMaxBytes() > 0 {
 		size += eventOverhead
 	}
+	// Unless the limit is strict, the first event may exceed it. Otherwise a large event would block its watch forever.
 	if n := len(a.list.GetEvents()); n >= a.limit || ((n > 0 || a.ask.GetStrict()) && size > a.bytes) {
 		a.list.NextBytes = uint32(size)
 		return rows.ErrStop

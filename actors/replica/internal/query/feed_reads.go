@@ -73,10 +73,11 @@ func (f *feedReads) answer(rd feedRead, budget *shared.Budget) bool {
 		return true
 	}
 	if f.state.Stored < rd.index {
-		return false
+		return false // changes are read only from the store
 	}
 	at := ask.GetProgress()
 	backlog := f.state.Backlog(pt, ask.GetCursor(), at)
+	// The feed has caught up, so this is a long poll. A copy has more to read without new changes.
 	if backlog != nil && backlog.GetNewest() == at.GetAfter() && at.GetCopy() == nil && f.env.Cfg.Steady() < rd.until {
 		return false
 	}

@@ -148,6 +148,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	default:
 		var list *messages.EventList
 		list, err = r.events.read(pt, q.GetWatch(), r.master != nil)
+		// An empty list before the end only means that the budget was spent. The caller must continue at once then, as after a gap.
 		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) &&
 			q.GetWatch().GetWaitMs() > 0 {
 			return r.events.wait(req, anywhere, list.GetPassed())

@@ -121,6 +121,7 @@ func (tb *Table) Status(m *messages.AttemptStatus) {
 	case m.GetGone():
 		tb.interrupted(t)
 	case t.event == nil && next:
+		// One event at a time goes through the log, so reports take effect once and in order.
 		tb.Env.ReachedIf(remote && e.GetEnd(), "a task's result came from another node")
 		tb.Env.ReachedIf(remote && !e.GetEnd(), "a task's report came from another node")
 		t.event = e

@@ -204,6 +204,7 @@ func (ps *Permits) Ask() {
 		return
 	}
 	if ps.holder == 0 {
+		// The low bit keeps the ID from being 0, which means none.
 		ps.holder = cfg.Rand.Uint64() | 1
 	}
 	ps.sequence++

@@ -38,6 +38,7 @@ func (tb *Table) Advance(take func(*Step)) {
 		ready := tb.ready
 		tb.ready = nil
 		for _, t := range ready {
+			// A task may be listed twice, or have moved on since it was woken.
 			if !t.busy && !t.ended && !t.queued {
 				tb.takeStep(t, take)
 			}
@@ -63,6 +64,7 @@ func (tb *Table) next(t *task) *Step {
 		t.discarded = true
 		return tb.endStep(t, "", nil, failing.Discarded)
 	case t.stopped && (t.event.GetFailure() != nil || (t.event == nil && !t.running)):
+		// A stopped task is not retried. But a result or report that its function has delivered still counts.
 		return tb.stoppedStep(t)
 	case t.event != nil:
 		return tb.eventStep(t)

@@ -88,9 +88,11 @@ func (q *Queue) add(h Hint) {
 	switch {
 	case q.pauses(h):
 	case compareHints(h, q.horizon) < 0:
+		// No load returns behind the horizon, so the hint must be kept now.
 		heap.Push(&q.near, h)
 		q.trim()
 	case q.behindSince != 0 && h.At >= q.now && h.At < q.now+horizonSpan && len(q.prompt) < promptMax && q.sets.isFirst(h):
+		// A load would reach this timer only after the whole backlog. It may go ahead unless its actor has an earlier one.
 		heap.Push(&q.prompt, h)
 	}
 }
@@ -127,6 +129,7 @@ func (q *Queue) Tick(now int64) error {
 		q.becameDue(q.near.pop())
 	}
 	q.fired = 0
+	// Skipped timers get another try only without a backlog. Moving the horizon back makes the next load find them.
 	if q.skipped != nil && q.behindSince == 0 && q.env.Tick >= q.sweepAt {
 		if compareHints(*q.skipped, q.horizon) < 0 {
 			q.near = slices.DeleteFunc(q.near, func(h Hint) bool { return compareHints(h, *q.skipped) >= 0 })
@@ -162,6 +165,7 @@ func (q *Queue) refill(now int64) error {
 	found = q.sets.appendNewer(found, from, to)
 	before := len(q.near)
 	for _, h := range found {
+		// A later partition may have lowered the end. The next load finds the hints beyond it again.
 		if compareHints(h, to) < 0 && q.state.Serves(h.Offset) && !q.pauses(h) {
 			heap.Push(&q.near, h)
 		}
@@ -191,6 +195,7 @@ func (q *Queue) appendHints(pt *apply.Partition, list []Hint, from, to Hint) ([]
 			return rows.ErrStop
 		}
 		h.Offset = pt.Offset
+		// The rows of an actor with unwritten timers are outdated; refill takes those from memory.
 		if !q.sets.hasNewer(h.Actor) {
 			list = append(list, h)
 		}
