@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -95,9 +96,14 @@ func counter(options ...actors.Option) *actors.Behavior {
 		}))...)
 }
 
+// All fixtures share one actor system, because creating one takes longer than most tests. Each has its own loop.
+var fixtureSystem = sync.OnceValue(func() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+})
+
 func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 	f := &fixture{t: t, log: &fakeLog{}, now: 1e18, loop: loop.New(), store: memstore.New()}
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	system := fixtureSystem()
 	node := shared.NewNode(shared.Config{
 		System: system, Loop: f.loop, NodeID: "A", Store: f.store, Clock: func() int64 { return f.now }, Limits: limits,
 		Rand: rand.New(rand.NewPCG(1, 2)), Behaviors: map[string]*actors.Behavior{"counter": counter()},
@@ -110,6 +116,8 @@ func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 	env := shared.NewEnv(node, 1, 1)
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
 	host := NewHost(node)
+	// The shared system keeps its actors, which would keep all data of the test.
+	t.(interface{ Cleanup(func()) }).Cleanup(func() { *f, *host = fixture{}, Host{} })
 	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{})
 	f.Master = &Master{env: env, state: state, host: host, reader: query.New(env, state, f.log, &host.Turns)}
