@@ -147,7 +147,11 @@ func refusal(m *Method, id ActorID, e *Error) *Error {
 
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
-	e.Sends, e.Events, e.Works, e.Canceled, e.Stopped = p.sends, p.events, p.tasks, p.canceled, p.stopped
+	e.Sends = p.sends
+	e.Events = p.events
+	e.Works = p.tasks
+	e.Canceled = p.canceled
+	e.Stopped = p.stopped
 	e.Spans, e.Broadcasts = p.spans, p.broadcasts
 	a.canceled = append(a.canceled, p.canceled...)
 	a.startedTasks = a.startedTasks || len(p.tasks) > 0
@@ -257,7 +261,9 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 			canceled[name] = next
 		}
 	}
-	e.Deleted, e.Changed, e.State, e.Buckets = true, false, nil, nil
+	e.Deleted = true
+	e.Changed = false
+	e.State, e.Buckets = nil, nil
 	e.Timers = a.changeTimers(canceled)
 	a.state = a.behavior.state.New().Interface()
 	a.last, a.dirty, a.older = nil, false, false
@@ -266,7 +272,9 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	if cache, ok := a.cache.(library.Closer); ok {
 		cache.Close()
 	}
-	a.cleared, a.cache, a.exists, a.withheld = true, nil, false, false
+	a.cleared = true
+	a.cache = nil
+	a.exists, a.withheld = false, false
 }
 
 // Taken is for the engine: it confirms that the [Buckets] store includes the effects of all turns so far, and that no

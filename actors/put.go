@@ -139,7 +139,10 @@ func (a *Activation) carryOut(m *Method, p *putPlan) (Effects, error) {
 		return effects, nil
 	}
 	effects.State = p.state
-	a.state, a.last, a.dirty, a.older = p.next.state, p.next.last, p.next.dirty, p.next.older
+	a.state = p.next.state
+	a.last = p.next.last
+	a.dirty = p.next.dirty
+	a.older = p.next.older
 	a.exists, a.withheld = true, false
 	if p.next.older {
 		effects.Version = p.version

@@ -19,7 +19,9 @@ func (a *Activation) storeUpgraded(in Input) (e Effects, err error) {
 		if err != nil {
 			return Effects{}, err
 		}
-		e.Changed, a.last, a.dirty, a.older = true, e.State, false, false
+		e.Changed = true
+		a.last = e.State
+		a.dirty, a.older = false, false
 	}
 	a.adjustExpiry(&e, in.Now)
 	e.Reply, err = encode(&messages.PutResult{StateChanged: e.Changed})

@@ -26,7 +26,11 @@ const everySecond = yearly + `,"log_every_ms":1000`
 // shortLogs makes replicas delete their entries at once, unless the archive needs them.
 func shortLogs(cfg *Config) {
 	limits := &cfg.ReplicaLimits
-	limits.LogBytes, limits.LogBytesMax, limits.KeptLogBytes, limits.FlushTicks, limits.BusyFlushTicks = 1<<10, 1<<10, 0, 2, 2
+	limits.LogBytes = 1 << 10
+	limits.LogBytesMax = 1 << 10
+	limits.KeptLogBytes = 0
+	limits.FlushTicks = 2
+	limits.BusyFlushTicks = 2
 }
 
 // caughtUp waits until the recovery point has passed the present.

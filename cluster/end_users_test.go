@@ -380,7 +380,10 @@ func TestTicketsAreNeverRecorded(t *testing.T) {
 	log := &lockedLog{}
 	dir := t.TempDir()
 	s := startSite(t, 2, func(c *Config) {
-		c.Dir, c.TraceEndpoint, c.TraceSample, c.TraceKeys = dir, traces.server.URL, 1, true
+		c.Dir = dir
+		c.TraceEndpoint = traces.server.URL
+		c.TraceSample = 1
+		c.TraceKeys = true
 		c.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	})
 	good, err := ticket.Issue("admin", ticket.Ticket{

@@ -276,7 +276,9 @@ func (s split) probe(t *testing.T, probes map[uint64]string) {
 		})
 	}
 	settled := time.Since(began)
-	served, refused, slowest, said := 0, 0, time.Duration(0), ""
+	served, refused := 0, 0
+	slowest := time.Duration(0)
+	said := ""
 	each(probes, 2*refuseWithin, func(i int, p uint64, a answer) {
 		if wrong := s.misplaced(i, copies[p], a); wrong != "" {
 			t.Errorf("partition %d (copies on %v) at n%d: %s: %d %s %q after %v",

@@ -72,7 +72,10 @@ func (w *World) removeActor(id actors.ActorID, erase bool) error {
 	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool {
 		return !protocol.IsScheduleTimer(c.GetName())
 	})
-	s.stored, s.version, s.shelf, s.live = actors.Stored{Timers: schedules}, 0, memoryBuckets{}, nil
+	s.stored = actors.Stored{Timers: schedules}
+	s.version = 0
+	s.shelf = memoryBuckets{}
+	s.live = nil
 	return nil
 }
 

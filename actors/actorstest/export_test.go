@@ -29,7 +29,12 @@ func (w *World) Snapshot(id actors.ActorID) (goBack func()) {
 	stored, version := s.stored, s.version
 	stored.Timers = slices.Clone(stored.Timers)
 	shelf := s.shelf.clone()
-	return func() { s.stored, s.version, s.shelf, s.live = stored, version, shelf, nil }
+	return func() {
+		s.stored = stored
+		s.version = version
+		s.shelf = shelf
+		s.live = nil
+	}
 }
 
 // Inject queues a copy of a send.

@@ -36,7 +36,10 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 	if c.waiting > 0 && c.totals == totals && c.began+c.clock.perSecond > c.clock.number {
 		return // a round is in progress
 	}
-	c.round, c.began, c.totals, c.waiting = c.round+1, c.clock.number, totals, 0
+	c.round++
+	c.began = c.clock.number
+	c.totals = totals
+	c.waiting = 0
 	c.reports = c.local.missingReports(c.view)
 	for _, g := range c.local.groups {
 		id := c.local.rows[g].GetReplicaId()

@@ -328,7 +328,10 @@ func TestSnapshotBringsSessions(t *testing.T) {
 func TestSnapshotSurvivesBrokenLink(t *testing.T) {
 	w := behind(t, replica.Limits{SnapshotChunkBytes: 60, SnapshotRate: 20 * 100})
 	// newest is the newest piece of each partition's stream that was received.
-	newest, broken, again, ended := map[uint64]uint64{}, false, 0, false
+	newest := map[uint64]uint64{}
+	broken := false
+	again := 0
+	ended := false
 	w.lose = func(to string, message any) bool {
 		if c := chunkOf(message); c != nil && !ended {
 			if c.GetNumber() == 0 && newest[c.GetPartition()] > 0 {

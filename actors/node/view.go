@@ -137,7 +137,8 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 			continue
 		}
 		common := proto.CloneOf(report)
-		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
+		common.Others = 0
+		common.Figures, common.Troubled, common.Backlog = nil, nil, nil
 		common.Contended, common.Transactions = nil, nil
 		for i := range int(report.GetOthers()) + 1 {
 			part := proto.CloneOf(common)

@@ -212,7 +212,11 @@ func (g *testGroup) start(id string) {
 	n := g.nodes[id]
 	n.life++
 	n.disk.Crash(0)
-	n.up, n.removing, n.making, n.pid, n.row, n.master, n.term = true, false, false, nil, nil, "", 0
+	n.up = true
+	n.removing, n.making = false, false
+	n.pid, n.row = nil, nil
+	n.master = ""
+	n.term = 0
 	n.splitOff = map[uint64]*actor.PID{}
 	n.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	n.loop = loop.New()

@@ -65,7 +65,10 @@ func dress(m *messages.Member, i int) {
 	m.Name = fmt.Sprintf("node-%04d", i)
 	host := fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255)
 	m.ApiAddress, m.PeerAddress, m.GossipAddress = host+":7420", host+":7421", host+":7422"
-	m.Version, m.Boot, m.Weight, m.Level = "v0.4.0", 3, 1, 1
+	m.Version = "v0.4.0"
+	m.Boot = 3
+	m.Weight = 1
+	m.Level = 1
 	m.StoreId = fmt.Sprintf("01k%023d", i)
 }
 
@@ -197,7 +200,10 @@ func usualReport(a *messages.Assignment, place int) *messages.ReplicaReport {
 	if place == 0 {
 		ids := []uint64{a.Replicas[0].ReplicaId, a.Replicas[1].ReplicaId, a.Replicas[2].ReplicaId}
 		report.Role, report.CaughtUp, report.Voters = "master", ids, ids
-		report.LiveActors, report.Turns, report.Reads, report.TableEpoch = 10_000, 5_000_000, 5_000_000, 100_000
+		report.LiveActors = 10_000
+		report.Turns = 5_000_000
+		report.Reads = 5_000_000
+		report.TableEpoch = 100_000
 	}
 	return report
 }

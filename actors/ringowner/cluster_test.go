@@ -164,7 +164,10 @@ func (c *cluster) reportOf(id string) *messages.NodeReport {
 				Diverged: g.failed[replica] == diverged,
 			}
 			if replica == g.master {
-				rep.Voters, rep.Outgoing, rep.Learners, rep.TableEpoch = g.voters, g.outgoing, g.learners, g.epoch
+				rep.Voters = g.voters
+				rep.Outgoing = g.outgoing
+				rep.Learners = g.learners
+				rep.TableEpoch = g.epoch
 				rep.Turns = g.turns
 				for _, other := range g.voters {
 					if c.up(g.on[other]) {
@@ -268,7 +271,8 @@ func (c *cluster) whole() bool {
 		}
 		masters[a.Replicas[0].NodeId]++
 	}
-	low, high, lowM, highM := 1<<30, 0, 1<<30, 0
+	low, high := 1<<30, 0
+	lowM, highM := 1<<30, 0
 	for _, m := range holders {
 		low, high = min(low, copies[m.NodeId]), max(high, copies[m.NodeId])
 		lowM, highM = min(lowM, masters[m.NodeId]), max(highM, masters[m.NodeId])

@@ -35,7 +35,9 @@ func stranded(t *testing.T) (*cluster, *fakeGroup) {
 	}
 	c.ring.change("Move", request)
 	g.on[there.ReplicaId] = there.NodeId
-	g.voters, g.outgoing, g.learners, g.master = []uint64{there.ReplicaId}, nil, nil, there.ReplicaId
+	g.voters = []uint64{there.ReplicaId}
+	g.outgoing, g.learners = nil, nil
+	g.master = there.ReplicaId
 	return c, g
 }
 

@@ -161,7 +161,9 @@ func (r *round) advance() {
 		}
 	}
 	// Timers keep the round in memory, but need not keep its events.
-	r.ended, r.interrupted, r.lanes, r.result = true, true, nil, nil
+	r.ended = true
+	r.interrupted = true
+	r.lanes, r.result = nil, nil
 	r.w.commit(result)
 }
 

@@ -148,7 +148,10 @@ func (c *Children) start(ctx actor.Context, ch *child) error {
 	if err != nil {
 		return fmt.Errorf("spawn %s: %w", ch.name, err)
 	}
-	ch.pid, ch.state, ch.alive, ch.failed = pid, Running, true, false
+	ch.pid = pid
+	ch.state = Running
+	ch.alive = true
+	ch.failed = false
 	return nil
 }
 

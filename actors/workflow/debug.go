@@ -76,7 +76,10 @@ func (d *definition) replayTurn(tx journal.Tx) *runpb.ReplayReport {
 	recorded := proto.CloneOf(queries{d}.info(tx.State))
 	recorded.Result = readable(recorded.GetResult())
 	state := tx.State
-	state.Outcome, state.Forced, state.Overdue, state.Reached, state.Info.Ended = "", false, false, 0, false
+	state.Outcome = ""
+	state.Forced, state.Overdue = false, false
+	state.Reached = 0
+	state.Info.Ended = false
 	journal.HideCompensations(tx)
 	t := newTurn(d, tx, load(tx))
 	steps := t.journal.Len()

@@ -161,7 +161,10 @@ func (st *steps) task(s *runpb.Step) actors.Task[raw, raw] {
 // end closes a step at a time in nanoseconds.
 func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
 	s := st.row(position)
-	s.Status, s.EndTime, s.Result, s.ResultType = status, st.now, result, ""
+	s.Status = status
+	s.EndTime = st.now
+	s.Result = result
+	s.ResultType = ""
 	if at != nanos(st.now) || at < nanos(s.GetStartTime()) {
 		s.EndTime = timestamppb.New(time.Unix(0, max(at, nanos(s.GetStartTime()))))
 	}

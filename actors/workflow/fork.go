@@ -176,7 +176,9 @@ func (t *turn) copyStep(row []byte) error {
 		endedLater = nanos(s.GetEndTime()) > nanos(at)
 	}
 	if endedLater || s.GetStatus() == journal.Interrupted {
-		s.Status, s.EndTime, s.Result, s.Failure, s.Arrival, s.StepsAtEnd = journal.Open, nil, nil, nil, 0, 0
+		s.Status = journal.Open
+		s.EndTime, s.Result, s.Failure = nil, nil, nil
+		s.Arrival, s.StepsAtEnd = 0, 0
 	}
 	t.journal.CopyStep(s)
 	return nil

@@ -280,14 +280,20 @@ func (t *turn) nextRound(input *anypb.Any) {
 	t.reachedIf(t.state.GetSignalsQueued() > 0, "a run kept signals for its next round")
 	t.dropFunction()
 	t.journal = t.journal.NextRound(t.state)
-	t.state.Input, t.state.RoundTime, t.state.Info.Version, t.state.Reached = input, t.now, t.def.version, 0
+	t.state.Input = input
+	t.state.RoundTime = t.now
+	t.state.Info.Version = t.def.version
+	t.state.Reached = 0
 	t.state.Resumed = nil
 	t.state.Info.Round++
 }
 
 func (t *turn) end(status string) {
 	info := t.state.GetInfo()
-	info.Status, info.Ended, info.EndTime, info.Waiting, info.Parked = status, true, t.now, nil, nil
+	info.Status = status
+	info.Ended = true
+	info.EndTime = t.now
+	info.Waiting, info.Parked = nil, nil
 	info.Steps = uint32(t.journal.Len())
 	info.SignalsUnreceived = t.state.GetSignalsQueued()
 	if n := info.GetSignalsUnreceived(); n > 0 {

@@ -122,7 +122,10 @@ func replaceList[T any, P listEntry[T]](e *editor, list string, old, entries []T
 			content[i].HeadComment, content[i].FootComment = was.HeadComment, was.FootComment
 		}
 	}
-	node.Kind, node.Tag, node.Value, node.Style, node.Content = yaml.SequenceNode, "", "", 0, content
+	node.Kind = yaml.SequenceNode
+	node.Tag, node.Value = "", ""
+	node.Style = 0
+	node.Content = content
 	return nil
 }
 

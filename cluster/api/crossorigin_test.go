@@ -19,7 +19,10 @@ func (n *node) ask(method, path, contentType, host string, headers ...string) an
 		body = `{"kind":"counter","key":"a","method":"Add"}`
 	}
 	r := httptest.NewRequestWithContext(n.t.Context(), method, path, strings.NewReader(body))
-	r.RequestURI, r.URL.Scheme, r.URL.Host, r.Host = "", "http", n.addr, host
+	r.RequestURI = ""
+	r.URL.Scheme = "http"
+	r.URL.Host = n.addr
+	r.Host = host
 	r.Header.Set("Content-Type", contentType)
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])

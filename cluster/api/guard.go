@@ -94,7 +94,10 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	defer g.callers.Limits.Return(c.Identity, auth.Requests, 1)
 	admitted(c.Identity)
 	c.Route = m.Route
-	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
+	c.Needs = rule.Needs
+	c.Kind = on.Kind
+	c.Key = on.Key
+	c.Method = on.Method
 	action, target := actionOf(r, rule, on, c.Identity)
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, action, target, m.Handler)
 }

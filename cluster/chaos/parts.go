@@ -168,7 +168,11 @@ func (r *Result) merge(next *Result, began time.Duration) *Result {
 		}
 	}
 	// All earlier parts were sound.
-	r.Sound, r.NoVerdict, r.Violations, r.Failures, r.verifier = next.Sound, next.NoVerdict, next.Violations, next.Failures, next.verifier
+	r.Sound = next.Sound
+	r.NoVerdict = next.NoVerdict
+	r.Violations = next.Violations
+	r.Failures = next.Failures
+	r.verifier = next.verifier
 	r.Undecided = append(r.Undecided, next.Undecided...)
 	r.Coverage.Add(next.Coverage)
 	r.Acked, r.Refused, r.Unknown = r.Acked+next.Acked, r.Refused+next.Refused, r.Unknown+next.Unknown

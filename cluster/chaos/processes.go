@@ -107,7 +107,10 @@ func (p *Processes) add(ctx context.Context) error {
 			return err
 		}
 		at := hostAddress(host)
-		n.host, n.api, n.peer, n.gossip = host, at+":"+hostAPI, at+":"+hostPeer, at+":"+hostGossip
+		n.host = host
+		n.api = at + ":" + hostAPI
+		n.peer = at + ":" + hostPeer
+		n.gossip = at + ":" + hostGossip
 	} else {
 		for _, address := range []*string{&n.api, &n.peer, &n.gossip} {
 			var err error

@@ -77,7 +77,8 @@ func (p *Processes) renew(ctx context.Context, earlier string) error {
 		}
 	}
 	p.mu.Lock()
-	p.nodes, p.count, p.nextPort, p.endPort = nil, 0, 0, 0
+	p.nodes = nil
+	p.count, p.nextPort, p.endPort = 0, 0, 0
 	p.mu.Unlock()
 	p.ahead.Store(0)
 	p.served = ""

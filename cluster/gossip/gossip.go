@@ -173,7 +173,8 @@ func (g *Gossip) memberlistConfig(host string, port int, logger *log.Logger) *me
 	// Compression costs more than it saves for such small records.
 	c.EnableCompression = false
 	d := delegate{g}
-	c.Delegate, c.Events, c.Alive, c.Conflict, c.Ping = d, d, d, d, d
+	c.Delegate, c.Events, c.Alive = d, d, d
+	c.Conflict, c.Ping = d, d
 	return c
 }
 

@@ -168,7 +168,10 @@ func (c *Cluster) ask(ctx context.Context, change *Request) ([]Member, error) {
 			if m.Keys == nil {
 				m.Keys = []string{}
 			}
-			m.Name, m.NodeID, m.address, m.self = p.Name, p.NodeID, p.Address, p.Self
+			m.Name = p.Name
+			m.NodeID = p.NodeID
+			m.address = p.Address
+			m.self = p.Self
 			members[i] = m
 		})
 	}

@@ -57,7 +57,10 @@ type member struct {
 }
 
 func (c *collector) init(life context.Context, cfg *Config) {
-	c.life, c.cfg, c.members, c.traffic = life, cfg, map[string]*member{}, traffic{nodes: map[string]*nodeTraffic{}}
+	c.life = life
+	c.cfg = cfg
+	c.members = map[string]*member{}
+	c.traffic = traffic{nodes: map[string]*nodeTraffic{}}
 	c.failover.changes = cfg.Masterships
 }
 

@@ -219,7 +219,8 @@ func (f *Feed) run() {
 func (f *Feed) begin() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.current, f.recent, f.encoded, f.ringEvents, f.history = nil, nil, nil, nil, nil
+	f.current, f.recent, f.encoded = nil, nil, nil
+	f.ringEvents, f.history = nil, nil
 	for v := range f.viewers {
 		v.fresh = false
 	}
@@ -366,7 +367,8 @@ func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 // ownPart reduces a node's status to what other nodes do not know.
 func ownPart(s *apitypes.Status) *apitypes.Status {
 	own := *s
-	own.Health, own.Cluster, own.Former, own.Approved, own.OpenStates = nil, nil, nil, nil, nil
+	own.Health, own.Cluster, own.Former = nil, nil, nil
+	own.Approved, own.OpenStates = nil, nil
 	own.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p apitypes.PartitionStatus) bool {
 		return p.Role == apitypes.RoleNone
 	})

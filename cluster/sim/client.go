@@ -132,7 +132,10 @@ func (c *Client) Patience(d time.Duration) { c.patience = d }
 // Typical makes the client behave like the Go client: it numbers its commands and retries
 // them on any node until its deadline. Other clients differ, to test more.
 func (c *Client) Typical() {
-	c.style, c.home, c.hedge, c.patience = numbered, -1, 0, c.env.cfg.Deadline
+	c.style = numbered
+	c.home = -1
+	c.hedge = 0
+	c.patience = c.env.cfg.Deadline
 }
 
 // Index is the client's number, starting at 0.

@@ -32,7 +32,10 @@ func (c *Client) completeKeyed(m *actors.Method, inv actors.Invocation) (*consis
 	c.key = (&session{rng: virtual.Stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
 	call, reply := c.complete(op)
 	if op.Outcome != consistency.Acked || op.Failed {
-		op.Outcome, op.Return, op.Requests, op.Failed = consistency.Unknown, math.MaxInt64, nil, false
+		op.Outcome = consistency.Unknown
+		op.Return = math.MaxInt64
+		op.Requests = nil
+		op.Failed = false
 	}
 	return op, call, reply
 }

@@ -18,7 +18,11 @@ import (
 
 // growing returns a run in which two groups become six or more, under the faults of cfg.
 func growing(cfg Config) Config {
-	cfg.SeparateLogs, cfg.Partitions, cfg.Moves, cfg.Nodes, cfg.Expect = false, 12, true, 3, 2
+	cfg.SeparateLogs = false
+	cfg.Partitions = 12
+	cfg.Moves = true
+	cfg.Nodes = 3
+	cfg.Expect = 2
 	return cfg
 }
 

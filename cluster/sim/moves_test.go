@@ -10,7 +10,10 @@ import (
 // nodes form the cluster.
 func moving(seed uint64) Config {
 	cfg := swarm(seed)
-	cfg.Moves, cfg.Duration, cfg.OpsMax, cfg.Expect = true, time.Minute, 120, 3
+	cfg.Moves = true
+	cfg.Duration = time.Minute
+	cfg.OpsMax = 120
+	cfg.Expect = 3
 	return cfg
 }
 

@@ -21,7 +21,11 @@ func TestSplitsBySizeUnderFaults(t *testing.T) {
 		tr := all[int(seed)%len(all)]
 		t.Run(fmt.Sprintf("%s/seed=%d", tr.name, seed), func(t *testing.T) {
 			cfg := tr.config(seed)
-			cfg.SeparateLogs, cfg.Partitions, cfg.Nodes, cfg.Expect, cfg.Moves = false, 24, 3, 3, seed%3 == 0
+			cfg.SeparateLogs = false
+			cfg.Partitions = 24
+			cfg.Nodes = 3
+			cfg.Expect = 3
+			cfg.Moves = seed%3 == 0
 			cfg.OwnerLimits.SplitBytes, cfg.OwnerLimits.SplitAfter = 2000<<(seed%4), time.Second
 			if r := Test(t, cfg, tr.body); seed == 1 && r.Probes["ring owner: split_started"] == 0 {
 				t.Error("no group split") // other seeds may write too little

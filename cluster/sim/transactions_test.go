@@ -30,7 +30,11 @@ const dealPeriod = time.Second
 // marketConfig is a short run of deals, with all kinds of faults.
 func marketConfig(seed uint64) Config {
 	cfg := trial{behaviors: func() []*actors.Behavior { return market(2) }}.config(seed)
-	cfg.Duration, cfg.Partitions, cfg.Nodes, cfg.Engine, cfg.liveClients = 6*time.Second, 2+int(seed%3)/2, 3, nil, 0
+	cfg.Duration = 6 * time.Second
+	cfg.Partitions = 2 + int(seed%3)/2
+	cfg.Nodes = 3
+	cfg.Engine = nil
+	cfg.liveClients = 0
 	cfg.SeparateLogs, cfg.brief = seed%5 < 2, true
 	if cfg.Limits.QueuedRequests > 0 {
 		cfg.Limits.QueuedRequests = max(cfg.Limits.QueuedRequests, len(purseKeys)+1) // or no read of all purses fits
@@ -76,7 +80,10 @@ func (w *World) interruptDeals(c *Client) {
 func stageTransactions(seed uint64) (Config, func(w *World)) {
 	cfg := marketConfig(seed)
 	if seed%4 == 1 {
-		cfg.SeparateLogs, cfg.Partitions, cfg.Moves, cfg.Expect = false, 6, true, 2
+		cfg.SeparateLogs = false
+		cfg.Partitions = 6
+		cfg.Moves = true
+		cfg.Expect = 2
 		soon := 300 * time.Millisecond
 		cfg.OwnerLimits = ringowner.Limits{SplitBytes: 500, SplitAfter: soon, JoinStable: soon, LoadInterval: time.Second}
 	}

@@ -98,7 +98,10 @@ func newEngine(cfg Config, readOnly bool) *Engine {
 		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)
 	}
 	fs = &retryingFS{FS: fs, failure: &e.failure}
-	e.failure.fs, e.failure.dir, e.failure.log, e.failure.report = fs, cfg.Dir, cfg.Logger, cfg.OnFatal
+	e.failure.fs = fs
+	e.failure.dir = cfg.Dir
+	e.failure.log = cfg.Logger
+	e.failure.report = cfg.OnFatal
 	e.parity = parity.New(fs, parityHost{e})
 	return e
 }

@@ -34,7 +34,10 @@ func (r *logRecycler) Create(name string, category vfs.DiskWriteCategory) (vfs.F
 	}
 	r.mu.Lock()
 	spare := r.spare
-	r.own[name], r.reusedBytes, r.spare, r.spareBytes = true, r.spareBytes, "", 0
+	r.own[name] = true
+	r.reusedBytes = r.spareBytes
+	r.spare = ""
+	r.spareBytes = 0
 	r.mu.Unlock()
 	if spare == "" {
 		return r.FS.Create(name, category)

@@ -129,7 +129,10 @@ func kindsIn(h *messages.LinkHello) []string {
 func (p *peer) status() PeerStatus {
 	s := PeerStatus{NodeID: p.id, RTT: time.Duration(p.rtt.Load()), Received: p.received.Load(), Dropped: make(map[Reason]uint64)}
 	p.mu.Lock()
-	s.Known, s.Up, s.Since, s.Err = p.state != peerUnknown, p.state == peerUp, p.since, p.lastErr
+	s.Known = p.state != peerUnknown
+	s.Up = p.state == peerUp
+	s.Since = p.since
+	s.Err = p.lastErr
 	p.mu.Unlock()
 	for kind := range laneCount {
 		s.Sent[kind] = p.sent[kind].Load()

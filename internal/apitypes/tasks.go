@@ -69,7 +69,10 @@ type TaskStates struct {
 
 // Add adds other counts.
 func (s *TaskStates) Add(o TaskStates) {
-	s.Running, s.Waiting, s.Retrying, s.Finishing = s.Running+o.Running, s.Waiting+o.Waiting, s.Retrying+o.Retrying, s.Finishing+o.Finishing
+	s.Running += o.Running
+	s.Waiting += o.Waiting
+	s.Retrying += o.Retrying
+	s.Finishing += o.Finishing
 	s.Stuck, s.Limited = s.Stuck+o.Stuck, s.Limited+o.Limited
 }
 

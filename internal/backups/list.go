@@ -188,7 +188,11 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		e.State = Damaged
 		return e, nil
 	}
-	e.State, e.ID, e.Cluster, e.Time, e.Chain = Complete, sum.ID, sum.Cluster, sum.Time, sum.Chain
+	e.State = Complete
+	e.ID = sum.ID
+	e.Cluster = sum.Cluster
+	e.Time = sum.Time
+	e.Chain = sum.Chain
 	if len(sum.Lost)+sum.Skipped > 0 {
 		e.State = Partial
 	}

@@ -15,7 +15,10 @@ type site struct {
 // look lets a cluster observe the site, and writes its token.
 func (l *site) look(w *world, seen Sighting) {
 	l.nonce++
-	seen.Location, seen.Tokens, seen.Nonce, seen.Time = w.Schedule.Location, l.tokens, l.nonce, w.now
+	seen.Location = w.Schedule.Location
+	seen.Tokens = l.tokens
+	seen.Nonce = l.nonce
+	seen.Time = w.now
 	switch {
 	case !w.Observe(&seen):
 	case w.Role() == Owner:

@@ -122,7 +122,10 @@ func (s *ScheduleState) Set(schedule Schedule, now time.Time) {
 	old := s.Schedule
 	moved := old == nil || old.Location != schedule.Location
 	if moved {
-		s.Since, s.Streak, s.Failures, s.PruneError = now, 0, nil, ""
+		s.Since = now
+		s.Streak = 0
+		s.Failures = nil
+		s.PruneError = ""
 	}
 	if moved || !slices.Equal(old.Recipients, schedule.Recipients) {
 		s.abandon()
@@ -187,7 +190,10 @@ func (s *ScheduleState) Succeed(a Attempt, r Result) error {
 		return ErrSuperseded
 	}
 	s.Backups = slices.Insert(s.Backups, 0, RunRecord{Attempt: a, Result: r})
-	s.Running, s.Covered, s.Streak, s.Retry = nil, a.Started.Time, 0, Stamp{}
+	s.Running = nil
+	s.Covered = a.Started.Time
+	s.Streak = 0
+	s.Retry = Stamp{}
 	if a.Number >= s.Wanted {
 		s.Wanted = 0
 	}

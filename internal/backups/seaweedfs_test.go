@@ -34,7 +34,10 @@ func startSeaweedFS(t *testing.T) {
 	check(t, err)
 	var output strings.Builder
 	server := exec.Command(*weed, args...)
-	server.Dir, server.Env, server.Stdout, server.Stderr = store.Dir, env, &output, &output
+	server.Dir = store.Dir
+	server.Env = env
+	server.Stdout = &output
+	server.Stderr = &output
 	check(t, server.Start())
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	ended := make(chan struct{})

@@ -162,7 +162,11 @@ func (r *record) clear(upTo int64) {
 }
 
 func (r *record) describe(w *Work) {
-	r.Type, r.Kind, r.Key, r.Method, r.Name = w.Type, w.Kind, w.Key, w.Method, w.Name
+	r.Type = w.Type
+	r.Kind = w.Kind
+	r.Key = w.Key
+	r.Method = w.Method
+	r.Name = w.Name
 }
 
 func (r *record) described() bool { return r.Type != messages.WorkType_WORK_TYPE_UNSPECIFIED }

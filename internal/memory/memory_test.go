@@ -41,7 +41,13 @@ func TestPartsFitTheBudget(t *testing.T) {
 func TestSlowClientsFitBesideTheShrunkenParts(t *testing.T) {
 	for budget := Min; budget <= 64*gib; budget += budget / 3 {
 		p := Request{Budget: budget}.planFor(0, 0, 0)
-		const incomplete, newConnections, handlers, windows, unreadReplies = 1, 0.5, 1, 0.25, 6
+		const (
+			incomplete     = 1
+			newConnections = 0.5
+			handlers       = 1
+			windows        = 0.25
+			unreadReplies  = 6
+		)
 		slow := float64(p.Requests)*(incomplete+newConnections+handlers+windows) + float64(p.Calls)*unreadReplies
 		shrunken := shareMin * float64(p.Activations+p.Unwritten+p.Calls+p.Sessions+p.Sends+p.IdleConnections)
 		if heap := p.heapWithin(budget); slow+shrunken > float64(heap) {

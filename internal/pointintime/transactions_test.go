@@ -139,7 +139,10 @@ func TestKeepGetsOnlyResultsOfTransactions(t *testing.T) {
 	c := newCluster(t, 2, 1)
 	lost := newTransaction(c.set(1, 1, "aborted"), c.set(2, 2, ""))
 	conflict := &messages.Rejection{Abort: messages.Abort_ABORT_CONFLICT}
-	lost.decision.State, lost.decision.Rejection, lost.end.State, lost.end.Rejection = nil, conflict, nil, conflict
+	lost.decision.State = nil
+	lost.decision.Rejection = conflict
+	lost.end.State = nil
+	lost.end.Rejection = conflict
 	lost.commit(c, 1, 2, 1, 1.1, 1.2)
 	newTransaction(c.set(1, 1, "debited"), c.set(2, 2, "credited")).commit(c, 1, 2, 2, 3, 4)
 	c.segment(5, 1, 2)

@@ -20,7 +20,10 @@ func topicWithSends(sends ...*messages.Send) *memory {
 	m := newMemory(1)
 	m.put(1, rows.ActorKey(0, news), &messages.ActorRow{})
 	for i, s := range sends {
-		s.FromKind, s.FromKey, s.Partition, s.Sequence = news.Kind, news.Key, 1, uint64(i+1)
+		s.FromKind = news.Kind
+		s.FromKey = news.Key
+		s.Partition = 1
+		s.Sequence = uint64(i + 1)
 		m.put(1, rows.SendKey(0, 1, s.GetSequence()), s)
 	}
 	m.applied[1].LastSends = []*messages.Delivered{{Partition: 1, Sequence: uint64(len(sends))}}

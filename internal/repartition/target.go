@@ -155,6 +155,9 @@ func (t *target) finish() error {
 		t.applied.LastSends = append(t.applied.LastSends, &messages.Delivered{Partition: to, Sequence: t.sends[to]})
 	}
 	c := t.nextChunk()
-	c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, t.applied, t.rows, t.checksum
+	c.Last = true
+	c.Applied = t.applied
+	c.TotalRows = t.rows
+	c.TotalChecksum = t.checksum
 	return t.emit(c)
 }

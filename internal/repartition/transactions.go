@@ -38,7 +38,8 @@ func (c *conversion) prepared(row *messages.Row, p *rows.Parsed) error {
 		turn.Request = nil
 	}
 	if d := turn.GetCause().GetDelivery(); d != nil {
-		d.Source, d.Sequence, d.After, d.LowWater = 0, 0, 0, 0
+		d.Source, d.Sequence = 0, 0
+		d.After, d.LowWater = 0, 0
 	}
 	if done := turn.GetCause().GetWork(); done != nil {
 		t, err := c.targetOf(p.Kind, p.Key)

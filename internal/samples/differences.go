@@ -18,7 +18,12 @@ import (
 )
 
 // The starts of the paths that concern stored data.
-const outcomePath, statePath, bucketsPath, atomicPath = "outcome", "state", "buckets", "atomic"
+const (
+	outcomePath = "outcome"
+	statePath   = "state"
+	bucketsPath = "buckets"
+	atomicPath  = "atomic"
+)
 
 // Outcome describes how a turn ended.
 func Outcome(r *messages.TurnResult) string {

@@ -3,8 +3,10 @@ package scenarios
 import "testing"
 
 func TestRunsThatPoliciesAllow(t *testing.T) {
-	all, limited, once, skip := schedule{missed: "all"}, schedule{missed: "all", missedMax: 2},
-		schedule{missed: "fire_once"}, schedule{missed: "skip"}
+	all := schedule{missed: "all"}
+	limited := schedule{missed: "all", missedMax: 2}
+	once := schedule{missed: "fire_once"}
+	skip := schedule{missed: "skip"}
 	for name, c := range map[string]struct {
 		schedule
 		right, wrong []scheduleRun

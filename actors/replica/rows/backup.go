@@ -97,7 +97,10 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	}
 	if len(v.spans) == 0 {
 		v.done = true
-		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, v.applied, v.rows, v.checksum
+		c.Last = true
+		c.Applied = v.applied
+		c.TotalRows = v.rows
+		c.TotalChecksum = v.checksum
 		c.Skipped = v.skipped
 	}
 	v.number++

@@ -97,7 +97,10 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 const rareTurnFields = 21
 
 func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) error {
-	t, id, change, whole := &s.turn, &s.request, &s.state, &s.whole
+	t := &s.turn
+	id := &s.request
+	change := &s.state
+	whole := &s.whole
 	var rare []byte
 	err := eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {

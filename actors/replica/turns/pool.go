@@ -153,7 +153,11 @@ func (p *Pool[A]) Idle(a A, now int64) bool {
 		l.oldest = v
 	}
 	p.idled++
-	v.idle, v.idleOrder, v.idleSince, v.older, l.newest = l, p.idled, now, l.newest, v
+	v.idle = l
+	v.idleOrder = p.idled
+	v.idleSince = now
+	v.older = l.newest
+	l.newest = v
 	return true
 }
 

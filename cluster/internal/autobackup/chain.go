@@ -53,7 +53,9 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 		if s.GetProgress().GetEpoch() < epoch {
 			s.Progress = archive.NewProgress(table)
 			s.Location, s.Recipients = schedule.Location, schedule.Recipients
-			s.FailedNode, s.Failure, s.Rekeyed, s.Diverged = "", "", 0, false
+			s.FailedNode, s.Failure = "", ""
+			s.Rekeyed = 0
+			s.Diverged = false
 		}
 		s.Every = int64(schedule.LogEvery())
 	})

@@ -143,7 +143,8 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	collectBacklog(ch, cmp.Or(s.Health, &apitypes.HealthStatus{}))
 	ch <- gaugeOf(missingDesc, float64(s.MissingReplicas))
 	roles := map[string]int{apitypes.RoleMaster: 0, apitypes.RoleSlave: 0, apitypes.RoleLearner: 0, apitypes.RoleStopped: 0}
-	lacking, activations, failing, sends, tasks := 0, uint64(0), 0, uint64(0), uint64(0)
+	var lacking, failing int
+	var activations, sends, tasks uint64
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if p.Role == apitypes.RoleNone {

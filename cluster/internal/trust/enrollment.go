@@ -106,7 +106,10 @@ func (c *EnrollmentConfig) forward(r *http.Request, body []byte, accept func(*ht
 			continue
 		}
 		next := r.Clone(r.Context())
-		next.RequestURI, next.URL.Host, next.Host, next.URL.Scheme = "", p.Address, p.Address, "http"
+		next.RequestURI = ""
+		next.URL.Host = p.Address
+		next.Host = p.Address
+		next.URL.Scheme = "http"
 		if c.TLS.Secure() {
 			next.URL.Scheme = "https"
 		}

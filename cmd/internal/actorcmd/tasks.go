@@ -116,7 +116,10 @@ func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 	var rows [][]string
 	for i := range list.Tasks {
 		t := &list.Tasks[i]
-		name, state, retry, failure := t.Name, t.State, "", t.LastError
+		name := t.Name
+		state := t.State
+		retry := ""
+		failure := t.LastError
 		if t.Stopping {
 			state += " (stopping)"
 		}

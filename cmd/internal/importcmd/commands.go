@@ -35,7 +35,11 @@ type commands struct {
 }
 
 func (j *job) openCommands(ctx context.Context, reading rowfile.Options) (*source, error) {
-	env, o, nodes, in, note := j.env, j.o, j.nodes, j.in, reading.Note
+	env := j.env
+	o := j.o
+	nodes := j.nodes
+	in := j.in
+	note := reading.Note
 	types, err := actordata.FetchTypes(ctx, nodes, o.kind, env.Behavior(o.kind))
 	if own := env.Behavior(o.kind); o.dryRun && own != nil && exit.Code(err) == exit.Unreachable {
 		note("no node is reachable; checking against the types of this program")

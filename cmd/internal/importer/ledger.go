@@ -42,7 +42,10 @@ func (l *ledger) record(row int64, r result) {
 func (l *ledger) see(t *task) {
 	l.dirty = true
 	if p := &l.Progress; t.index >= p.Seen {
-		p.Seen, p.SeenLine, p.Digest, p.Finished = t.index+1, t.Line, t.chain, time.Time{}
+		p.Seen = t.index + 1
+		p.SeenLine = t.Line
+		p.Digest = t.chain
+		p.Finished = time.Time{}
 	}
 }
 

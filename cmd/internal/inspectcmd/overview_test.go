@@ -164,8 +164,10 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 		h.CanLose, h.Members[1].Unreachable, h.Members[2].Unreachable = 0, []string{"n3"}, []string{"n2"}
 	})
 	oneWay := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
-		h.CanLose, h.Members[0].Unreachable, h.Members[1].Unreachable, h.Members[2].Unreachable = 0,
-			[]string{"n2"}, []string{"n1", "n3"}, []string{"n2"}
+		h.CanLose = 0
+		h.Members[0].Unreachable = []string{"n2"}
+		h.Members[1].Unreachable = []string{"n1", "n3"}
+		h.Members[2].Unreachable = []string{"n2"}
 	})
 	gossip := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) { v.Members[1].State = "failed" })
 	system := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {

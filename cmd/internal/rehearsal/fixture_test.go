@@ -96,7 +96,10 @@ func (f *fixture) putTask(id actors.ActorID, w *messages.Work) {
 func (f *fixture) putSend(from actors.ActorID, s *messages.Send) {
 	route := [2]uint64{f.partition(from), f.partition(actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()})}
 	f.lastSends[route]++
-	s.FromKind, s.FromKey, s.Partition, s.Sequence = from.Kind, from.Key, route[1], f.lastSends[route]
+	s.FromKind = from.Kind
+	s.FromKey = from.Key
+	s.Partition = route[1]
+	s.Sequence = f.lastSends[route]
 	f.put(from, rows.SendKey(0, s.GetPartition(), s.GetSequence()), f.encode(s))
 }
 

@@ -48,7 +48,10 @@ func newFieldCheck(p programs) *fieldCheck {
 func (c *fieldCheck) actor(a *Actor, run *storedRun) {
 	data := compat.Actor{Kind: a.ID.Kind, Row: a.Row, Timers: a.Timers, Tasks: a.Tasks}
 	if run != nil {
-		data.Run, data.Steps, data.Signals, data.Items = run.State, run.Steps, run.Signals, run.Items
+		data.Run = run.State
+		data.Steps = run.Steps
+		data.Signals = run.Signals
+		data.Items = run.Items
 	} else if !a.Buckets.Empty() {
 		data.Entries = a.Buckets.Each
 	}

@@ -32,7 +32,10 @@ func (r *Rehearsal) replay(run *storedRun) (*replayProblem, error) {
 	if stopping {
 		// Such a run calls its function once more, but only after its open calls and children have ended.
 		going := proto.CloneOf(run.State)
-		going.Outcome, going.Info.Deadline, going.Overdue, going.LastReplay = "", nil, false, nil
+		going.Outcome = ""
+		going.Info.Deadline = nil
+		going.Overdue = false
+		going.LastReplay = nil
 		var err error
 		stored.State, err = proto.Marshal(going)
 		if err != nil {

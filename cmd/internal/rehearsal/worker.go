@@ -71,7 +71,10 @@ func (w *worker) check(ctx context.Context, b *batch) {
 	for w.rest = *b; len(w.rest.actors) > 0 && ctx.Err() == nil; {
 		a := w.rest.actors[0]
 		w.rest.actors[0], w.rest.actors = nil, w.rest.actors[1:]
-		a.worker, a.Behavior, a.Buckets.reader, a.Buckets.fail = w, r.Behaviors[a.ID.Kind], reader, w.scan.fail
+		a.worker = w
+		a.Behavior = r.Behaviors[a.ID.Kind]
+		a.Buckets.reader = reader
+		a.Buckets.fail = w.scan.fail
 		if a.ID.Kind == actors.SubscriptionKind {
 			if err := r.showSubscriptions(a); err != nil {
 				w.scan.fail(err)

@@ -144,7 +144,11 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 	if p == nil {
 		return time.Time{}, errNoTime
 	}
-	a, separator, b, last, clock := p[1], p[2], p[3], p[4], p[5:]
+	a := p[1]
+	separator := p[2]
+	b := p[3]
+	last := p[4]
+	clock := p[5:]
 	dotted, order := separator[0] == '.', m.cfg.Order
 	c.dated = c.dated || len(a) == 4 || len(last) == 4
 	switch {

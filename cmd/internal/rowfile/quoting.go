@@ -62,7 +62,9 @@ func (s *quotingSurvey) add(l line) {
 		case s.open.line != 0:
 			s.open.breaks, s.open.divided = s.open.breaks || i == 0, s.open.divided || i > 0
 		case opens:
-			cell, s.open.line, s.open.doubled, s.open.breaks, s.open.divided = rest, l.number, false, false, false
+			cell = rest
+			s.open.line = l.number
+			s.open.doubled, s.open.breaks, s.open.divided = false, false, false
 		default:
 			if strings.Contains(cell, `"`) && !strings.HasPrefix(cell, `="`) {
 				first(&s.inner, l.number)

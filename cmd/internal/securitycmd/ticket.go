@@ -42,7 +42,9 @@ func (t *ticketRequest) addGrants(texts []string) error {
 			Kind: kind, Keys: t.Keys, KeyPrefixes: t.KeyPrefixes, Methods: t.Methods, ReadState: t.ReadState,
 		})
 	}
-	t.Kinds, t.Keys, t.KeyPrefixes, t.Methods, t.ReadState = nil, nil, nil, nil, false
+	t.Kinds, t.Keys = nil, nil
+	t.KeyPrefixes, t.Methods = nil, nil
+	t.ReadState = false
 	for _, text := range texts {
 		kind, rest, _ := strings.Cut(text, "/")
 		end := strings.LastIndex(rest, "=")

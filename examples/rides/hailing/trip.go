@@ -42,7 +42,11 @@ func onOpen(tx *actors.Tx[*pb.Trip], m *pb.Trip) (*pb.Empty, error) {
 	if t.Stage != pb.Stage_STAGE_UNSPECIFIED {
 		return nil, actors.Reject("taken", "%s exists", tx.Actor())
 	}
-	t.Rider, t.Driver, t.Meters, t.Fare, t.Stage = m.Rider, m.Driver, m.Meters, m.Fare, pb.Stage_STAGE_MATCHED
+	t.Rider = m.Rider
+	t.Driver = m.Driver
+	t.Meters = m.Meters
+	t.Fare = m.Fare
+	t.Stage = pb.Stage_STAGE_MATCHED
 	noShow.Schedule(tx, empty, actors.In(pickupTime), actors.Named("deadline"))
 	return nil, nil
 }

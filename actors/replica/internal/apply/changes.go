@@ -55,7 +55,11 @@ type stateRow struct {
 
 func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := emptyChanges(pt.changedActors, pt.changedRows)
-	c.env, c.group, c.pt, c.space, c.next = pt.env, g, pt, pt.Space, g.next
+	c.env = pt.env
+	c.group = g
+	c.pt = pt
+	c.space = pt.Space
+	c.next = g.next
 	// The first partition keeps its numbers in the group's own applied row.
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)

@@ -79,7 +79,8 @@ func (c *changes) erasedEvent(key, value []byte) (*messages.EventRow, error) {
 	if err := proto.Unmarshal(value, row); err != nil {
 		return nil, rows.Corrupt("event", key, err)
 	}
-	row.Kind, row.Key, row.Type, row.Payload = "", "", "", nil
+	row.Kind, row.Key, row.Type = "", "", ""
+	row.Payload = nil
 	return row, nil
 }
 

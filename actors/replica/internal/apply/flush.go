@@ -235,7 +235,10 @@ func (s *State) Prepare() (ahead []rows.Op) {
 // foldNext returns the changes of exactly the entries up to NextIndex.
 func (s *State) foldNext() *groupChanges {
 	if p := &s.progress; p.folded > 0 && s.entries[p.folded-1].Index > s.NextIndex() { // a replacement has arrived
-		p.coming, p.folded, p.unfolded, p.until = nil, 0, p.bytes, 0
+		p.coming = nil
+		p.folded = 0
+		p.unfolded = p.bytes
+		p.until = 0
 	}
 	s.Fold()
 	return s.coming()
@@ -249,7 +252,10 @@ func (s *State) Build(term uint64) []rows.Op {
 	p := &s.progress
 	index := s.NextIndex()
 	replaces := s.ReplacementDue() && p.replacement.Applied.GetIndex() == index
-	p.coming, p.writing, p.folded, p.until, p.wroteAt = nil, p.folded, 0, 0, s.env.Tick
+	p.coming = nil
+	p.writing = p.folded
+	p.folded, p.until = 0, 0
+	p.wroteAt = s.env.Tick
 	p.patched = c.patched
 	c.finishErasures()
 	c.expire()
@@ -282,7 +288,8 @@ func (s *State) Written(index uint64) bool {
 		p.bytes -= EntrySize(e.data)
 	}
 	s.entries = slices.Delete(s.entries, 0, p.writing)
-	p.writing, p.patched, p.replacing, p.ahead = 0, 0, false, false
+	p.writing, p.patched = 0, 0
+	p.replacing, p.ahead = false, false
 	s.recent, s.Stored = recency{}, index
 	s.erased, s.erasedTo = Erased{}, 0
 	return true

@@ -213,7 +213,9 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.newSends)
 	c.ops.removeRange(rows.SpaceSpan(c.space))
 	c.discarded = true
-	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
+	c.lastSession, c.emitted = nil, nil
+	c.next.Events = 0
+	c.next.Restore = nil
 }
 
 // restoredSession adapts a session of a backup: it did not age since, and its answers name

@@ -260,7 +260,10 @@ func (sn *snapshotSender) piece(o *outgoing, read pieceRows) (c *messages.Snapsh
 	}
 	if read.next == nil {
 		o.pieces = o.next + 1
-		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, o.applied, after.rows, after.checksum
+		c.Last = true
+		c.Applied = o.applied
+		c.TotalRows = after.rows
+		c.TotalChecksum = after.checksum
 		c.RaftMessage, err = proto.Marshal(o.message)
 		if err != nil {
 			return nil, err

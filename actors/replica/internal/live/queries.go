@@ -248,7 +248,9 @@ func (qs *Queries) Redirect(node string) {
 		q.longPolls = nil
 		qs.forget(q)
 	}
-	qs.all, qs.byKey, qs.actors, qs.ready, qs.running = nil, nil, nil, nil, 0
+	qs.all, qs.byKey = nil, nil
+	qs.actors, qs.ready = nil, nil
+	qs.running = 0
 }
 
 func (qs *Queries) forget(q *query) {

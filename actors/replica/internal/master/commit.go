@@ -194,7 +194,8 @@ func (m *Master) sendReplies(b *batch) {
 	for _, message := range b.broadcasts {
 		m.env.Cfg.Broadcast(message)
 	}
-	b.replies, b.answers, b.spans, b.broadcasts = nil, nil, nil, nil
+	b.replies, b.answers = nil, nil
+	b.spans, b.broadcasts = nil, nil
 	m.env.At("replica.answered")
 }
 

@@ -56,7 +56,10 @@ func (rs *reads) holdValue(rd *read, g gatedReply, id actors.ActorID, changed *b
 	if b := rs.pipeline.open; changed == b && !rs.env.Planted("live-inexact-index") {
 		b.seal(id)
 	}
-	rd.executed, rd.gated, rd.saw, rd.exact = true, g, changed, rs.state.Applied
+	rd.executed = true
+	rd.gated = g
+	rd.saw = changed
+	rd.exact = rs.state.Applied
 	rs.tryAnswer(rd)
 }
 

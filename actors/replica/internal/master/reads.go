@@ -281,5 +281,6 @@ func (rs *reads) reset() {
 			}
 		}
 	}
-	rs.arrived, rs.asked, rs.confirmed, rs.checks = nil, nil, nil, nil
+	rs.arrived, rs.asked = nil, nil
+	rs.confirmed, rs.checks = nil, nil
 }

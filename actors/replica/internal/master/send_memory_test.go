@@ -164,7 +164,12 @@ func (h *hub) until(healthy func(key string) bool, holds func() bool) {
 func allHealthy(string) bool { return true }
 
 func TestFailingStreamsBeyondTheirMemoryBlockNoOthers(t *testing.T) {
-	const limit, receivers, perPair, last = 256 << 10, 500, 416, "501"
+	const (
+		limit     = 256 << 10
+		receivers = 500
+		perPair   = 416
+		last      = "501"
+	)
 	h := newHub(t, limit, receivers)
 	h.scatter()
 	h.flush()

@@ -36,7 +36,10 @@ type speculation struct {
 
 // speculate replaces the speculation with empty parts.
 func (m *Master) speculate() {
-	env, state, ledger, s := m.env, m.state, &m.ledger, &m.speculation
+	env := m.env
+	state := m.state
+	ledger := &m.ledger
+	s := &m.speculation
 	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
 	m.reads.pipeline = s.pipeline
 	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}

@@ -139,7 +139,10 @@ func (r *reader) message() (protocol.GroupID, *pb.Message) {
 	f.index = r.uvarint()
 	f.commit = r.uvarint()
 	m := &f.m
-	m.Type, m.From, m.To, m.Term = &f.kind, &f.from, &f.to, &f.term
+	m.Type = &f.kind
+	m.From = &f.from
+	m.To = &f.to
+	m.Term = &f.term
 	m.LogTerm, m.Index, m.Commit = &f.logTerm, &f.index, &f.commit
 	if flags&flagReject != 0 {
 		f.reject = true

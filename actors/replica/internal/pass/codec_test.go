@@ -93,7 +93,11 @@ func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 	small := make([]byte, 100)
 	large := make([]byte, 10_000)
 	entries := func(data []byte) *pb.Message {
-		term, index, kind, to, from := uint64(3), uint64(8), pb.MsgApp, uint64(1), uint64(2)
+		term := uint64(3)
+		index := uint64(8)
+		kind := pb.MsgApp
+		to := uint64(1)
+		from := uint64(2)
 		return &pb.Message{
 			Type: &kind, To: &to, From: &from, Term: &term, Index: &index, LogTerm: &term,
 			Entries: []*pb.Entry{{Term: &term, Index: new(uint64(9)), Data: data}},

@@ -135,7 +135,10 @@ func (r *Reader) CheckTime() AgeTime { return r.stale.age.now() }
 func (r *Reader) Learned(asked AgeTime, index uint64) {
 	// A check of the reader's own that is in flight keeps its place.
 	if a := &r.stale.age; a.asked == 0 && asked <= a.seen {
-		a.asked, a.askedAt, a.isConfirmed, a.index = asked, r.env.Tick, true, index
+		a.asked = asked
+		a.askedAt = r.env.Tick
+		a.isConfirmed = true
+		a.index = index
 		a.settle()
 	}
 }

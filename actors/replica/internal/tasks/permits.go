@@ -208,7 +208,10 @@ func (ps *Permits) Ask() {
 		ps.holder = cfg.Rand.Uint64() | 1
 	}
 	ps.sequence++
-	ask.Holder, ask.Sequence, ps.changed, ps.asking = ps.holder, ps.sequence, false, true
+	ask.Holder = ps.holder
+	ask.Sequence = ps.sequence
+	ps.changed = false
+	ps.asking = true
 	cfg.Submit(&messages.Call{
 		Partition: ring.SystemPartition, TimeoutMs: uint32(askTimeout.Milliseconds()),
 		Question: &messages.Question{Question: &messages.Question_Permits{Permits: ask}},

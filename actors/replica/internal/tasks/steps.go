@@ -197,7 +197,8 @@ func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *message
 	tb.logFailure(t, step)
 	tb.waiting.quota.Release(t.start)
 	t.start = shared.Slot{}
-	t.busy, t.event, t.rejection, t.failure = false, nil, nil, nil
+	t.busy = false
+	t.event, t.rejection, t.failure = nil, nil, nil
 	row := attempt.After(t.row, step, rejection)
 	if row == nil {
 		tb.release(t)

@@ -28,7 +28,10 @@ type exchange struct {
 func newExchange(ctx context.Context, c *conn, id uint32, r *http.Request, h http.Handler) *exchange {
 	e := &exchange{handler: h, congested: c.congested()}
 	st := &e.stream
-	st.id, st.missing, st.inflow.open, st.changed.L = id, r.ContentLength, firstWindow, &c.mu
+	st.id = id
+	st.missing = r.ContentLength
+	st.inflow.open = firstWindow
+	st.changed.L = &c.mu
 	e.body = body{c, st}
 	e.response = response{conn: c, stream: st, head: r.Method == http.MethodHead}
 	st.received = r.Body == http.NoBody

@@ -161,7 +161,10 @@ func checkFrames(t *testing.T, from io.Reader) {
 	framer := http2.NewFramer(nil, from)
 	framer.SetMaxReadFrameSize(frameBytes)
 	framer.ReadMetaHeaders = hpack.NewDecoder(headerTableBytes, nil)
-	begun, ended, reset, lastID := map[uint32]bool{}, map[uint32]bool{}, map[uint32]bool{}, uint32(maxStreamID)
+	begun := map[uint32]bool{}
+	ended := map[uint32]bool{}
+	reset := map[uint32]bool{}
+	lastID := uint32(maxStreamID)
 	for {
 		frame, err := framer.ReadFrame()
 		if err != nil {

@@ -105,7 +105,10 @@ func TestHandlersSeeWhatNetHTTPShowsThem(t *testing.T) {
 		},
 		"/headers": func(w http.ResponseWriter, _ *http.Request) {
 			h := w.Header()
-			h["Twice"], h["Long"], h["Bad Name"], h["Bad-Value"] = []string{"1", "2"}, []string{long}, []string{"x"}, []string{"a\r\nb"}
+			h["Twice"] = []string{"1", "2"}
+			h["Long"] = []string{long}
+			h["Bad Name"] = []string{"x"}
+			h["Bad-Value"] = []string{"a\r\nb"}
 			h["Transfer-Encoding"], h["Content-Type"] = []string{"identity"}, nil
 			io.WriteString(w, "body")
 			h.Set("Too-Late", "x")

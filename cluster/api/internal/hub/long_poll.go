@@ -110,7 +110,10 @@ func (p *longPoll) reply(v *Value) *messages.Reply {
 	}
 	// Without a digest, the master is of an earlier release, and the client must pause.
 	if len(r.GetDigest()) > 0 && bytes.Equal(v.Digest, p.digest) {
-		r.Code, r.Unchanged, r.Payload, r.Rejection, r.Message = messages.Code_CODE_OK, true, nil, nil, ""
+		r.Code = messages.Code_CODE_OK
+		r.Unchanged = true
+		r.Payload, r.Rejection = nil, nil
+		r.Message = ""
 	}
 	return r
 }

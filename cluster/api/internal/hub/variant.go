@@ -111,7 +111,11 @@ func (vr *variant) update(r *messages.Reply) (changed bool) {
 
 // forget discards the value after an error of the handler, or for lack of memory.
 func (vr *variant) forget() {
-	vr.value, vr.cursor, vr.batch, vr.awaited, vr.longPoll = nil, protocol.LiveCursor{}, nil, false, nil
+	vr.value = nil
+	vr.cursor = protocol.LiveCursor{}
+	vr.batch = nil
+	vr.awaited = false
+	vr.longPoll = nil
 }
 
 func (vr *variant) stopTimer() {

@@ -132,7 +132,10 @@ func (f *eventFeed) textOf(item *directory.WatchItem) []byte {
 	view := f.kind.EventView(item.Event)
 	message.Gap = view.Event == nil
 	if !message.Gap {
-		message.Type, message.Name, message.Time, message.Data = apitypes.SocketEvent, view.Type, view.Time, view.Event
+		message.Type = apitypes.SocketEvent
+		message.Name = view.Type
+		message.Time = view.Time
+		message.Data = view.Event
 	}
 	return encode(message)
 }

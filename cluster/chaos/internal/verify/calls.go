@@ -74,7 +74,11 @@ func (cs *calls) end(answer *record.Answer) {
 	delete(cs.open, answer.ID)
 	op := c.op
 	now := cs.stream.World.Now()
-	op.Return, op.ReturnTime, op.Reply, op.Rejection, op.Index = now, now, answer.Reply, answer.Rejection, answer.Index
+	op.Return = now
+	op.ReturnTime = now
+	op.Reply = answer.Reply
+	op.Rejection = answer.Rejection
+	op.Index = answer.Index
 	switch {
 	case answer.Acked:
 		op.Outcome = consistency.Acked

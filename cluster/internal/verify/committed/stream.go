@@ -196,7 +196,9 @@ func (s *Stream) forget(t TurnState) {
 			st.sends[i] = s.oldSend
 		}
 	}
-	t.Origin, t.request, t.task, t.lock = nil, nil, nil, nil // otherwise a periodic timer keeps all its turns reachable
+	// Otherwise a periodic timer keeps all its turns reachable.
+	t.Origin, t.request = nil, nil
+	t.task, t.lock = nil, nil
 	if len(s.timers[t.Actor]) == 0 {
 		delete(s.timers, t.Actor)
 	}

@@ -45,7 +45,10 @@ func (w *Writer) executed(x *actors.Execution) {
 	case x.Err != nil:
 		e.Failure = cmp.Or(actors.ToReply(x.Err).GetMessage(), "an error")
 	case !x.Input.Method.Query || x.Input.From.Kind != "":
-		e.Before, e.After, e.Reply, e.Rejection = x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection
+		e.Before = x.Before
+		e.After = x.Effects.State
+		e.Reply = x.Effects.Reply
+		e.Rejection = x.Effects.Rejection
 	}
 	w.Write(e)
 }

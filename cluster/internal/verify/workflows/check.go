@@ -189,7 +189,8 @@ func (r *run) advance(t *committed.Turn) *change {
 	r.state = State(&r.stored)
 	r.steps = slices.Clone(r.steps)
 	if r.replaced(c) {
-		c.before, c.steps, c.previous, r.steps = &runpb.Run{}, nil, nil, nil
+		c.before = &runpb.Run{}
+		c.steps, c.previous, r.steps = nil, nil, nil
 	}
 	c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound())
 	if c.continued {

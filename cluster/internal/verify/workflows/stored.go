@@ -72,7 +72,14 @@ const (
 )
 
 // The statuses of steps.
-const open, done, failed, canceled, interrupted, skipped = "open", "done", "failed", "canceled", "interrupted", "skipped"
+const (
+	open        = "open"
+	done        = "done"
+	failed      = "failed"
+	canceled    = "canceled"
+	interrupted = "interrupted"
+	skipped     = "skipped"
+)
 
 // The buckets of a run.
 const journalBucket, itemsBucket, signalsBucket = protocol.JournalBucket, protocol.ItemsBucket, protocol.SignalsBucket

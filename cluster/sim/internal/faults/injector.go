@@ -98,7 +98,10 @@ func (in *Injector) Stop() {
 	in.fleet.Network.Heal()
 	in.TurnTimes.Clear()
 	for _, h := range in.fleet.Hosts {
-		h.Slowness, h.Disk.Slowness, h.Drift, h.PointFault, h.Failing = 1, 1, 0, nil, nil
+		h.Slowness = 1
+		h.Disk.Slowness = 1
+		h.Drift = 0
+		h.PointFault, h.Failing = nil, nil
 		h.Disk.Repair()
 		h.Resume()
 		h.Disk.Full = false

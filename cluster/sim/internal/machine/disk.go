@@ -311,7 +311,10 @@ func (d *Disk) Crash() error {
 		err = after.Commit(d.queue[:keep-visible], true)
 	}
 	d.retired = append(d.retired, d.engine)
-	d.engine, d.queue, d.batch, d.durable, d.Broken, d.failed = after, nil, 0, 0, false, false
+	d.engine = after
+	d.queue = nil
+	d.batch, d.durable = 0, 0
+	d.Broken, d.failed = false, false
 	return err
 }
 
@@ -320,5 +323,9 @@ func (d *Disk) Replace(e DiskEngine) {
 	if d.engine != nil {
 		d.retired = append(d.retired, d.engine)
 	}
-	d.engine, d.queue, d.batch, d.durable, d.Broken, d.failed, d.damage = e, nil, 0, 0, false, false, nil
+	d.engine = e
+	d.queue = nil
+	d.batch, d.durable = 0, 0
+	d.Broken, d.failed = false, false
+	d.damage = nil
 }

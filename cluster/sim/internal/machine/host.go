@@ -126,7 +126,10 @@ func (h *Host) Start() {
 	}
 	h.lives++
 	h.Boot = h.lives
-	h.due, h.held, h.Draining, h.busyUntil = false, nil, false, 0
+	h.due = false
+	h.held = nil
+	h.Draining = false
+	h.busyUntil = 0
 	h.Life = &Life{Boot: h.Boot, Loops: []*loop.Loop{loop.New()}, Points: &points{host: h, boot: h.Boot}, witnesses: map[string]bool{}}
 	h.Masters = map[uint64]bool{}
 	h.Silent = false
@@ -204,7 +207,9 @@ func (h *Host) Crash(why string) {
 		h.env.Journal.Violate("a disk survives a crash", "node %d: %v", h.Index, err)
 	}
 	h.Boot = 0
-	h.Paused, h.held, h.PointFault, h.Failing, h.stalledUntil = false, nil, nil, nil, 0
+	h.Paused = false
+	h.held, h.PointFault, h.Failing = nil, nil, nil
+	h.stalledUntil = 0
 	h.env.Network.NodeChanged(h.Index)
 	h.env.OnCrash(h)
 }

@@ -86,7 +86,11 @@ func (g *Gossip) look(at, about int) {
 		if s.known && !s.gone && s.self.GetNodeId() != other.Self.GetNodeId() {
 			g.notify(at, about, true) // another node has this name now
 		}
-		s.known, s.gone, s.boot, s.clusterID, s.self = true, false, other.Boot, other.ClusterID, other.Self
+		s.known = true
+		s.gone = false
+		s.boot = other.Boot
+		s.clusterID = other.ClusterID
+		s.self = other.Self
 		g.notify(at, about, false)
 	}
 	if !reached && s.known && !s.gone && g.net.scheduler.Now()-s.lost >= s.patience {
