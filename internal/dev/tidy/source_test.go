@@ -171,6 +171,21 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nvar _ = a && (b || c)"},
 	},
 	{
+		"condition", conditionProblems,
+		snippet{path: decidingCode[0] + "x.go", text: "package x\nfunc f() { if a && !(b || c) && d {} }"},
+		snippet{path: decidingCode[0] + "x.go", text: "package x\nfunc f() {\n// A reason.\nif a && !(b || c) && d {} }"},
+	},
+	{
+		"condition", conditionProblems,
+		snippet{path: decidingCode[0] + "x.go", text: "package x\nfunc f() { g(func() bool { return a && b && c && d }) }"},
+		snippet{path: decidingCode[0] + "x.go", text: "package x\nfunc f() bool { e := a && b && c && d; return a || b || c || e }"},
+	},
+	{
+		"assignment", assignmentProblems,
+		snippet{path: "x_test.go", text: "package x\nfunc f() { a, b, c, d = 1, 2, 3, 4 }"},
+		snippet{path: "x.go", text: "package x\nfunc f() { a, b, c = 1, 2, 3; a, b, c, d = g() }"},
+	},
+	{
 		"assignment", assignmentProblems,
 		snippet{path: "x_test.go", text: "package x\nfunc f() { a, b = nil, append(b, 1) }"},
 		snippet{path: "x.go", text: "package x\nfunc f() { a, b = g(); a, b = b, a }"},

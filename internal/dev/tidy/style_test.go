@@ -63,8 +63,11 @@ func precedenceProblems(s *testkit.File) []string {
 	return problems
 }
 
-// assignmentProblems finds calls among the values of an assignment or declaration of several values. Such a line hides
-// an effect among the others, and Go does not say whether it reads a variable before or after the call.
+// valuesMax is the number of values that a reader can match with their names without counting.
+const valuesMax = 3
+
+// assignmentProblems finds assignments and declarations with too many values, or with a call among several. Such a call hides
+// an effect among the others, and Go does not say whether the line reads a variable before or after it.
 func assignmentProblems(s *testkit.File) []string {
 	if !handwritten(s) {
 		return nil
@@ -77,6 +80,9 @@ func assignmentProblems(s *testkit.File) []string {
 			values = n.Rhs
 		case *ast.ValueSpec:
 			values = n.Values
+		}
+		if len(values) > valuesMax {
+			problems = append(problems, fmt.Sprintf("%s:%d assigns more than %d values: split it", s.Path, s.Line(n.Pos()), valuesMax))
 		}
 		if len(values) > 1 && slices.ContainsFunc(values, hasCall) {
 			problems = append(problems, fmt.Sprintf("%s:%d has a call among several values: give it its own line", s.Path, s.Line(n.Pos())))
@@ -110,6 +116,67 @@ func onlyComputes(fun ast.Expr) bool {
 		return true
 	}
 	return false
+}
+
+// In the code that decides what is stored, a condition with more than termsMax terms needs a name or a reason.
+const termsMax = 3
+
+var decidingCode = []string{"actors/replica/internal/master/", "actors/replica/internal/apply/", "cmd/internal/operatecmd/actor_undo_plan"}
+
+// conditionProblems finds long conditions without a name or a reason. A variable, a field, or the function that returns the
+// condition gives it a name. A reason is a comment on its lines, or on the line above or below.
+func conditionProblems(s *testkit.File) []string {
+	decides := slices.ContainsFunc(decidingCode, func(prefix string) bool { return strings.HasPrefix(s.Path, prefix) })
+	if !decides || !handwritten(s) || s.Test() {
+		return nil
+	}
+	var problems []string
+	var named []ast.Expr
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		named = append(named, namedBy(n)...)
+		e, ok := n.(ast.Expr)
+		if !ok || countTerms(e) <= termsMax {
+			return true
+		}
+		hasReason := slices.ContainsFunc(s.Syntax.Comments, func(c *ast.CommentGroup) bool {
+			return s.Line(c.End()) >= s.Line(e.Pos())-1 && s.Line(c.Pos()) <= s.Line(e.End())+1
+		})
+		if !hasReason && !slices.Contains(named, e) {
+			problems = append(problems, fmt.Sprintf("%s:%d has a long condition: name it, or give its reason", s.Path, s.Line(e.Pos())))
+		}
+		return false
+	})
+	return problems
+}
+
+// namedBy returns the expressions to which a node gives a name.
+func namedBy(n ast.Node) []ast.Expr {
+	switch n := n.(type) {
+	case *ast.AssignStmt:
+		return n.Rhs
+	case *ast.KeyValueExpr:
+		return []ast.Expr{n.Value}
+	case *ast.FuncDecl:
+		for _, statement := range n.Body.List {
+			if last, ok := statement.(*ast.ReturnStmt); ok {
+				return last.Results
+			}
+		}
+	}
+	return nil
+}
+
+// countTerms counts the operands that && and || join, at any depth.
+func countTerms(e ast.Expr) int {
+	switch e := ast.Unparen(e).(type) {
+	case *ast.UnaryExpr:
+		return countTerms(e.X)
+	case *ast.BinaryExpr:
+		if e.Op == token.LAND || e.Op == token.LOR {
+			return countTerms(e.X) + countTerms(e.Y)
+		}
+	}
+	return 1
 }
 
 // lineProblems finds long lines. It skips raw strings of several lines, because a line break would change them.
