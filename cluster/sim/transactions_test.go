@@ -260,7 +260,8 @@ func TestRestoredTransactionsOfTimersAndTasks(t *testing.T) {
 			}
 		}
 	}
-	if !restored["timer"] || !restored["task"] {
+	// A single seed may lack one of the causes.
+	if testFlags.Seed == 0 && (!restored["timer"] || !restored["task"]) {
 		t.Errorf("backups had prepared turns only of %v", restored)
 	}
 }
@@ -269,7 +270,7 @@ func TestRestoredTransactionsOfTimersAndTasks(t *testing.T) {
 func startDeferredDeals(w *World) {
 	for _, effect := range []string{"timed", "filed", "filed"} {
 		w.Go(inBursts(dealPeriod, func(c *Client) {
-			m := randomDeal(c.rng, 1, []string{effect})
+			m := randomDeal(c.rng, 1, []string{""})
 			m.Effect = effect
 			m.Later = dealFrom(c.rng, m.GetKey())
 			_, _ = dealers[m.GetKind()].deal.Call(c.Context(), c, m.GetKey(), m)
