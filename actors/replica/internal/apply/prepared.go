@@ -30,6 +30,7 @@ func (c *changes) changePrepared(id actors.ActorID, t *messages.Turn) {
 	was, changed := c.prepared[id]
 	switch p := t.GetPrepared(); {
 	case p != nil:
+		// An earlier change is the pending deletion of a stored row, which the next decision must still make.
 		c.prepared[id] = preparedRow{row: p, created: !changed}
 		c.group.next.LastAtomic = max(c.group.next.GetLastAtomic(), reservedBy(p))
 		c.group.kinds[id.Kind] = max(c.group.kinds[id.Kind], p.GetTurn().GetBehaviorVersion())

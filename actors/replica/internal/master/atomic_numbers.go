@@ -46,6 +46,7 @@ const laneNumbersMax = 2048 * protocol.AtomicNumbers
 func (n *atomicNumbers) resume(loaded []*preparedTurn) {
 	n.resumed = map[string][]*reservation{}
 	for _, p := range loaded {
+		// Later actors use the numbers of their transaction's first actor.
 		if id := p.row.GetRequest(); protocol.StartsTransaction(p.row) {
 			p.numbers.first = id.GetSequence()
 			n.resumed[string(id.GetClient())] = append(n.resumed[string(id.GetClient())], p.numbers)

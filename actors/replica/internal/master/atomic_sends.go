@@ -99,6 +99,7 @@ func (a *atomicAttempt) Deliver() {
 func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 	p.reason = actors.ErrorText(reply.GetMessage(), turns.ReasonBytes)
 	why := abortFor(reply.GetCode())
+	// A send that has failed in its handler could succeed as a duplicate, so only the receiver can end it.
 	didNotRun := why == messages.Abort_ABORT_BUSY
 	neverSent := !p.loaded && !p.unsure
 	if ts.env.Planted("abort-though-sent") {

@@ -97,7 +97,9 @@ func (cs *crowds) divert(a *activation) {
 			c.send.turns = append(c.send.turns, t)
 			return true
 		}
+		// A queued timer has no method yet, so only its conflicts show that it needs the gate.
 		needsGate := t.subjectTo(guard.Crowd) && t.visit == nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
+		// A send stays behind one that stays. If that one had to run again, it would join the visit behind its successor.
 		if !needsGate || (isSend && sendStays) {
 			sendStays = sendStays || isSend
 			return false
@@ -116,7 +118,7 @@ func (cs *crowds) sendToGate(a *activation, t *turn) {
 		c.send = t.visit
 	}
 	if t.began == 0 {
-		t.began, _ = cs.env.Cfg.ClusterTime()
+		t.began, _ = cs.env.Cfg.ClusterTime() // the gate admits the oldest first
 	}
 	cs.runner.contention.beginWait(t)
 	t.visit.ask()
@@ -126,7 +128,7 @@ func (v *visit) ask() {
 	env, t := v.crowds.env, v.turns[0]
 	ask := &messages.EnterGate{Gate: v.gate, Id: v.id, Began: t.began}
 	if left, limited := t.waitLeft(env); limited {
-		ask.WaitMs = uint32(max(left.Milliseconds(), 1))
+		ask.WaitMs = uint32(max(left.Milliseconds(), 1)) // 0 means no limit
 	}
 	env.Cfg.Submit(&messages.Call{
 		Question:  &messages.Question{Question: &messages.Question_EnterGate{EnterGate: ask}},
@@ -143,11 +145,11 @@ func (v *visit) Deliver() {
 	code := v.reply.GetCode()
 	v.inside = code == messages.Code_CODE_OK
 	if cs.runner.closed {
-		v.leave()
+		v.leave() // drop has answered the turns
 		return
 	}
 	if code == messages.Code_CODE_CONFLICT {
-		v.ask()
+		v.ask() // the gate has dismissed all that waited, to lose those of dead nodes
 		return
 	}
 	turns := v.turns
@@ -159,6 +161,7 @@ func (v *visit) Deliver() {
 	if entered := (&messages.GateEntered{}); proto.Unmarshal(v.reply.GetPayload(), entered) == nil && entered.GetWaited() {
 		cs.prolong(a.crowd)
 	}
+	// After any other error, the turn runs without its gate, which affects only speed.
 	if _, limited := turns[0].waitLeft(cs.env); limited && code == messages.Code_CODE_OVERLOADED {
 		cs.runner.refuseCrowded(turns[0])
 	} else if turns[0].Delivery != nil {

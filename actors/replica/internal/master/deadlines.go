@@ -43,6 +43,7 @@ func deadlineOf(env *shared.Env, req *call.Request) int64 {
 	case req.Call.GetCause() != nil:
 		return 0
 	case req.Deadline == 0 && timeout > 0: // it has passed no coordinator of this node
+		// Only its handler shows whether a call starts a transaction, and by then the time of its arrival is lost.
 		return env.Cfg.Steady() + int64(timeout)
 	}
 	return req.Deadline
@@ -59,6 +60,7 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 		return false
 	}
 	left, limited := t.waitLeft(rn.env)
+	// The product is an upper bound, which spares most calls the loop below.
 	if !limited || len(a.queue) <= shortQueue || time.Duration(len(a.queue))*a.lockTime.mean <= left {
 		return false
 	}

@@ -89,7 +89,7 @@ func (gs *gates) enter(req *call.Request) {
 	v := &visitor{ask: ask, requests: []*call.Request{req}, since: gs.env.Cfg.Steady()}
 	place := sort.Search(len(g.waiting), func(i int) bool { return g.waiting[i].ask.GetBegan() > ask.GetBegan() })
 	switch {
-	case findVisitor(g.inside, ask.GetId()) >= 0:
+	case findVisitor(g.inside, ask.GetId()) >= 0: // the first answer was lost
 		gs.answer(query.Encode(&messages.GateEntered{}, 0), req)
 	case !g.full():
 		gs.letIn(g, v, false)
@@ -118,7 +118,7 @@ func (gs *gates) leave(req *call.Request) {
 	}
 	if n := int(ask.GetConflicts()); n > 0 {
 		g.width = max(g.width-n*conflictSteps, gateSteps)
-	} else if len(g.waiting) > 0 {
+	} else if len(g.waiting) > 0 { // a gate that limits nobody would grow without bound
 		g.width++
 	}
 	for len(g.waiting) > 0 && !g.full() {

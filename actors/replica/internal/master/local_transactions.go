@@ -30,7 +30,9 @@ const heldBytesMax = 512 << 10
 // hold takes step 1 for a prepared turn of some size. It returns false if the turn must be logged.
 func (ts *transactions) hold(p *preparedTurn, size int) bool {
 	t := p.turn
-	if t.sender == nil && (t.Atomic != nil || t.needsLog || !ts.env.Writes(feature.LocalTransactions)) {
+	// The first actor chooses for the whole chain.
+	mayStartLocal := t.Atomic == nil && !t.needsLog && ts.env.Writes(feature.LocalTransactions)
+	if t.sender == nil && !mayStartLocal {
 		return false
 	}
 	p.heldBytes = size + len(p.row.GetSends()[0].GetPayload()) // the receiver's turn repeats the payload
@@ -42,6 +44,7 @@ func (ts *transactions) hold(p *preparedTurn, size int) bool {
 		p.held = true
 		ts.deliverLocally(p)
 	case t.sender != nil:
+		// The earlier turns are only in memory, so this one must not enter the log without them.
 		p.held = true
 		ts.restartWithLog(p)
 	}
@@ -57,6 +60,7 @@ func (ts *transactions) deliverLocally(p *preparedTurn) {
 	c := p.nextCall()
 	req := &call.Request{Call: c, Partition: ts.env.Cfg.PartitionOf(c.GetKind(), c.GetKey())}
 	req.Done = func(reply *messages.Reply) {
+		// A send that has run is answered after recordLocal has unlocked its sender.
 		if p.undecided() && !ts.runner.closed {
 			ts.refusedLocally(p, reply)
 		}
@@ -70,7 +74,7 @@ func (ts *transactions) deliverLocally(p *preparedTurn) {
 // refusedLocally takes the answer to a send that has ended without a turn.
 func (ts *transactions) refusedLocally(p *preparedTurn, reply *messages.Reply) {
 	switch why := abortFor(reply.GetCode()); {
-	case reply.GetRejection() != nil:
+	case reply.GetRejection() != nil: // a conflict, or the abort of a later actor
 		ts.decide(p, &decision{rejection: reply.GetRejection()})
 	case why != messages.Abort_ABORT_UNSPECIFIED:
 		ts.decide(p, &decision{rejection: abortOf(why, reply.GetMessage())})
@@ -103,7 +107,7 @@ func (ts *transactions) abortLocal(p *preparedTurn) {
 	case t.sender != nil:
 		ts.ledger.answer(t.req, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: p.decision.rejection})
 	case t.needsLog:
-		p.act.requeue([]*turn{t})
+		p.act.requeue([]*turn{t}) // it has lost no conflict, so none is counted
 	default:
 		ts.abort(p)
 	}
@@ -116,6 +120,7 @@ func (ts *transactions) recordLocal(a *activation, last *turn, done *actors.Effe
 	for p := last.sender; p != nil; p = p.turn.sender {
 		ts.makeWay(p.act, done.Rejection)
 	}
+	// The entry can't be closed between the turns, so it must have room for them now.
 	if b := ts.pipeline.open; len(b.entry.GetTurns()) > 0 && b.bytes+last.sender.heldBytes > ts.env.Cfg.Limits.EntryBytes {
 		ts.pipeline.closeOpen()
 	}
@@ -137,6 +142,7 @@ func (ts *transactions) recordLocal(a *activation, last *turn, done *actors.Effe
 
 	ts.pipeline.keepsOpen = false
 	ts.recorder.closeIfFull()
+	// Only now, because starting an actor may record a turn, and close the entry.
 	for p := last.sender; p != nil; p = p.turn.sender {
 		ts.startNext(p)
 	}

@@ -66,6 +66,7 @@ func (a *activation) likelyPrepares(t *turn) bool { return a.prepares != nil && 
 func (rn *runner) checkQueue(a *activation) {
 	stalled := a.prepared != nil && a.prepared.stalled(rn.env)
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		// A command that already waits holds no locks, so only a stall ends its wait.
 		unaffected := t.waitsSince != 0 && t.Atomic == nil && t.read == nil && !stalled
 		return !unaffected && !rn.mayWait(a, t)
 	})
@@ -92,6 +93,7 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 	}
 	rn.contention.addConflict(a.ID, t)
 	why := abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked")
+	// Nothing repeats a local send. Any other needs its refusal in the log, or a duplicate could still run.
 	if t.sender != nil {
 		rn.ledger.answer(t.req, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
 	} else {
@@ -109,7 +111,7 @@ func (rn *runner) sendMayWait(a *activation, t *turn) bool {
 	}
 	if a.prepared == nil && !slices.ContainsFunc(a.readLocks, func(l readLock) bool { return l.began <= t.Atomic.GetBegan() }) {
 		rn.env.ReachedIf(len(a.readLocks) > 0, "a transaction ended a read lock")
-		a.readLocks = nil
+		a.readLocks = nil // all readers are younger, and start again when they learn of it
 		return true
 	}
 	if !rn.mode.Allows(shared.ActivityRecord) {
@@ -138,7 +140,8 @@ func (p *preparedTurn) lastedOver(d time.Duration, env *shared.Env) bool {
 
 // refusalOfStalled returns the reply to a request for an actor whose transaction has stalled, or nil. a may be nil.
 func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
-	if a == nil || a.prepared == nil || !a.prepared.stalled(env) || env.Planted("transactions-always-wait") {
+	stalled := a != nil && a.prepared != nil && a.prepared.stalled(env)
+	if !stalled || env.Planted("transactions-always-wait") {
 		return nil
 	}
 	lock := a.prepared.describe(env)
@@ -165,7 +168,9 @@ func (a *activation) frontQueries() int {
 	commandWaits := a.queueSubjectTo(guard.ReadLock)
 	return a.toFront(func(t *turn) bool {
 		lock := t.readLock()
-		return t.mayOvertake(guard.ReadLock) && (lock == nil || !commandWaits || lock.GetBegan() <= a.readersUpTo)
+		// If every new reader shared the lock, it might never end.
+		starvesCommand := lock != nil && commandWaits && lock.GetBegan() > a.readersUpTo
+		return t.mayOvertake(guard.ReadLock) && !starvesCommand
 	})
 }
 
@@ -196,6 +201,7 @@ func (rn *runner) addReadLock(a *activation, ask *messages.ReadLock) uint64 {
 	}
 	a.readersUpTo = max(a.readersUpTo, ask.GetBegan())
 	lease := time.Duration(ask.GetLeaseMs()) * time.Millisecond
+	// The ID 0 means no lock. The current tick is partly over, so it does not count toward the lease.
 	lock := readLock{id: rn.env.Cfg.Rand.Uint64() | 1, began: ask.GetBegan(), until: rn.env.Tick + 1 + uint64(lease/rn.env.Cfg.Limits.Tick)}
 	a.readLocks = append(a.readLocks, lock)
 	return lock.id

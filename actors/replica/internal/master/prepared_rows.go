@@ -27,6 +27,7 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 		e.Digest = t.digest
 		e.Content = t.storedContent()
 	}
+	// The row has the remaining sends and the age itself, so its cause omits them.
 	if in := t.Atomic; in != nil {
 		e.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{
 			FromKind: in.GetFromKind(), FromKey: in.GetFromKey(), Locked: in.GetLocked(),

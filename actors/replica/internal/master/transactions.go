@@ -129,7 +129,7 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	p.broadcasts = done.Broadcasts
 	if t.Atomic != nil {
 		t.began = t.Atomic.GetBegan()
-	} else if t.began == 0 {
+	} else if t.began == 0 { // a turn that runs again keeps its age
 		t.began, _ = ts.env.Cfg.ClusterTime()
 	}
 	p.row.Began, a.prepares = t.began, t.Method
@@ -144,9 +144,10 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 func (ts *transactions) logPrepared(p *preparedTurn, size int) {
 	a, t := p.act, p.turn
 	if t.Atomic != nil {
+		// The first actor has reserved a number for each send of the chain.
 		id := t.req.Call.GetRequest()
 		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
-		p.hurried = !t.patient
+		p.hurried = !t.patient // whoever waits at an earlier actor waits for this one too
 	} else {
 		p.row.Request = ts.numbers.reserve(p.numbers)
 	}
@@ -202,7 +203,7 @@ func (ts *transactions) advance() {
 	ts.ready = nil // recording a decision can cause others
 	for _, p := range ready {
 		if p.held {
-			ts.abortLocal(p)
+			ts.abortLocal(p) // recordLocal takes all other outcomes
 		} else if !ts.record(p) {
 			ts.ready = append(ts.ready, p)
 		}
@@ -213,6 +214,7 @@ func (ts *transactions) advance() {
 func (ts *transactions) record(p *preparedTurn) bool {
 	a, t, why := p.act, p.turn, p.decision.rejection
 	aborted := why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+	// Even a rejection changes timers: it restarts the expiry, and advances the timer that fired.
 	changes := why == nil || (!aborted && (shared.Expires(a.Behavior) || t.Fired != nil))
 	if changes && !a.warm && !ts.runner.loadFor(p) {
 		return false
@@ -258,7 +260,7 @@ func (ts *transactions) startNext(p *preparedTurn) {
 func (ts *transactions) recordAnswer(p *preparedTurn) {
 	a, t, why := p.act, p.turn, p.decision.rejection
 	switch counts := &ts.pipeline.open.outcomes; {
-	case t.Atomic != nil:
+	case t.Atomic != nil: // only the first actor counts the transaction
 	case why != nil:
 		counts.rejected++
 	case p.held:
@@ -288,7 +290,7 @@ func (ts *transactions) rejected(p *preparedTurn) *actors.Effects {
 		return done
 	}
 	now := ts.runner.clock.Now()
-	if a.version > 0 {
+	if a.version > 0 { // a timer would create the actor
 		done.Timers = protocol.RestartExpiry(a.timers, a.Behavior.ExpireAfter(), now)
 	}
 	if !ts.env.Planted("rejected-timer-kept") {
@@ -302,6 +304,7 @@ func (ts *transactions) rejected(p *preparedTurn) *actors.Effects {
 // abort ends an attempt at the transaction's first actor. After a conflict, the request runs again.
 func (ts *transactions) abort(p *preparedTurn) {
 	a, t, why := p.act, p.turn, p.decision.rejection
+	// A loaded turn has no payload, so its caller must repeat it.
 	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
 		ts.restart(p)
 		return
@@ -350,7 +353,7 @@ func (ts *transactions) load() error {
 		return err
 	}
 	if now, _ := ts.env.Cfg.ClusterTime(); ts.env.Writes(feature.Histories) {
-		reserved = history.Skip(reserved, now)
+		reserved = history.Skip(reserved, now) // receivers may know numbers whose entries a recovery has lost
 	}
 	ts.numbers = atomicNumbers{first: ts.env.Group.First(), partitions: ts.state.Count(), reserved: reserved}
 	for _, stored := range list {
@@ -362,10 +365,10 @@ func (ts *transactions) load() error {
 		t := ts.ledger.startPrepared(stored)
 		b := ts.env.Cfg.Behaviors[e.GetKind()]
 		if b == nil {
-			b = placeholder(e.GetKind(), e.GetBehaviorVersion())
+			b = placeholder(e.GetKind(), e.GetBehaviorVersion()) // the decision needs no handler
 		}
 		p := ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn)
-		p.loaded, p.hurried = true, true
+		p.loaded, p.hurried = true, true // the row does not say whether something older waits
 		if err := ts.runner.tasks.RecallPrepared(t.pt, t.req); err != nil {
 			return err
 		}
@@ -383,7 +386,7 @@ func (ts *transactions) load() error {
 	}
 	ts.numbers.resume(ts.open)
 	for _, p := range ts.open {
-		if p.row.GetCommitted() {
+		if p.row.GetCommitted() { // a restore has taken the decision
 			ts.decide(p, &decision{})
 		} else {
 			ts.deliver(p)
@@ -397,7 +400,8 @@ func (ts *transactions) load() error {
 func (rn *runner) loadFor(p *preparedTurn) bool {
 	a := p.act
 	e := p.row.GetTurn()
-	if rn.tasks.Loading(a.pt) && (len(p.row.GetCanceledTasks())+len(e.GetWorks()) > 0 || e.Erasure != nil) {
+	changesTasks := len(p.row.GetCanceledTasks())+len(e.GetWorks()) > 0 || e.Erasure != nil
+	if changesTasks && rn.tasks.Loading(a.pt) {
 		rn.tasks.Await(a.pt)
 		return false
 	}

@@ -89,13 +89,17 @@ func (vs *verdicts) turnFailed(t *turn, cause string, held bool) {
 // errorReturned counts the error of a send, and of held work. A client's own request may have caused that of a call.
 func (vs *verdicts) errorReturned(t *turn, reply *messages.Reply) {
 	held := reply.GetHold() != 0
-	if held || (t.Delivery != nil && failing.Fails(reply)) || (t.Atomic != nil && reply.GetCode() == messages.Code_CODE_FAILED) {
+	sendFailed := t.Delivery != nil && failing.Fails(reply)
+	// An atomic send is invalid if its transaction breaks a limit, which is not the receiver's fault.
+	atomicFailed := t.Atomic != nil && reply.GetCode() == messages.Code_CODE_FAILED
+	if held || sendFailed || atomicFailed {
 		vs.turnFailed(t, reply.GetMessage(), held)
 	}
 }
 
 // checkActivation counts the error of a call or query if the actor's state has caused it, as with a broken upgrade.
 func (vs *verdicts) checkActivation(t *turn, err error) {
+	// errorReturned counts those of sends.
 	if t.Delivery == nil && t.Atomic == nil && errors.Is(err, protocol.ErrUnreadableState) {
 		vs.turnFailed(t, actors.ToReply(err).GetMessage(), false)
 	}
@@ -169,12 +173,14 @@ func (vs *verdicts) report(id actors.ActorID, e *evidence) {
 	vs.env.Reached("a watched actor started to fail")
 	e.watched = true
 	vs.runner.enqueueOwn(id, protocol.FailingMethod, &actors.Notice{Change: actors.Failing, Cause: e.cause}, func(reply *messages.Reply) {
+		// The verdict is repeated if it has failed, or if a watch has begun in the meantime.
 		e.reported = e.reported && reply.GetCode() == messages.Code_CODE_OK
 	})
 }
 
 // review returns the request for the timer of an actor that is known as failing. notice is the timer's own.
 func (vs *verdicts) review(id actors.ActorID, notice []byte) []byte {
+	// A new master lacks the evidence of the previous one, so it waits for a whole period.
 	if e := vs.actors[id]; vs.within(vs.since, protocol.RecoveredAfter) || (e != nil && vs.failedWithin(e, protocol.RecoveredAfter)) {
 		return notice
 	}
@@ -191,6 +197,7 @@ func (vs *verdicts) recorded(a *activation, t *turn, done *actors.Effects) {
 		return
 	}
 	changed := (done.Changed || len(done.Buckets) > 0) && t.NeedsState()
+	// Other actors' changes don't count, or ordinary traffic would keep ending the backoff.
 	if e.watched && (done.Deleted || (changed && a.watchedBy(t))) {
 		a.backoff = turns.Backoff{}
 		vs.runner.failures.Erase(a.ID)
@@ -200,7 +207,7 @@ func (vs *verdicts) recorded(a *activation, t *turn, done *actors.Effects) {
 			slices.ContainsFunc(done.Timers, func(c *messages.TimerChange) bool { return c.GetName() == r.Work.GetName() })
 	})
 	if protocol.BeginsWatch(t.Name()) {
-		e.reported = false
+		e.reported = false // the new watcher may need the verdict
 	}
 	if done.Deleted {
 		delete(vs.actors, a.ID)
@@ -214,6 +221,7 @@ func (vs *verdicts) isWatched(pt *apply.Partition, id actors.ActorID) (watched b
 		watched = true
 		return false
 	})
+	// The unreadable rows may have a watcher, unless the cluster has no watches yet.
 	return watched || (err != nil && vs.env.Writes(feature.Relations))
 }
 
