@@ -7,10 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func TestReadTogetherWithARejection(t *testing.T) {
@@ -71,6 +75,67 @@ func TestReadTogetherThroughWrappers(t *testing.T) {
 		_, err := Balance.CallTogether(t.Context(), test.client, []string{"alice", "bob"}, nil)
 		if !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("a client that %s: got %v, want %s", name, err, test.want)
+		}
+	}
+}
+
+func TestCallTogetherChecksQueriesAndReplies(t *testing.T) {
+	echo := actors.NewQuery[*wrapperspb.StringValue, *wrapperspb.StringValue]("echo", "Get")
+	client := wrapper(func(_ context.Context, inv actors.Invocation) ([]byte, error) {
+		for _, q := range inv.Together.Queries {
+			reply := &messages.Reply{Code: actors.CodeOK}
+			reply.Payload, _ = proto.Marshal(wrapperspb.String(q.GetKey()))
+			if q.GetKey() == "garbled" {
+				reply.Payload = []byte{0xff}
+			} else if strings.HasPrefix(q.GetKey(), "no") {
+				reply = actors.ToReply(actors.Reject(q.GetKey(), "closed"))
+			}
+			inv.Together.Replies = append(inv.Together.Replies, reply)
+		}
+		return nil, inv.AcceptTogether()
+	})
+	most := strings.Repeat("a,", actors.TogetherQueriesMax-1) + "z"
+	for _, c := range []struct{ keys, request, want string }{
+		{"b,a", "", "ba<nil>"},
+		{most, "", "az<nil>"},
+		{most + ",more", "", "at most 100 queries, not 101"},
+		{"a,", "", "invalid"},
+		{"a", "\xff", "the request does not encode"},
+		{"a,no1,no2", "", "no1"},
+		{"no1,garbled", "", "the reply is not a"},
+	} {
+		replies, err := echo.CallTogether(t.Context(), client, strings.Split(c.keys, ","), wrapperspb.String(c.request))
+		got := ""
+		for _, reply := range replies {
+			got += reply.GetValue()
+		}
+		if !strings.Contains(fmt.Sprint(got, err), c.want) {
+			t.Errorf("keys %q: got %q, %v; want %s", c.keys, got, err, c.want)
+		}
+	}
+}
+
+// Only a client that has not accepted the read is suspected of not knowing the feature.
+func TestErrorsOfReadTogether(t *testing.T) {
+	for _, code := range []messages.Code{actors.CodeInvalid, actors.CodeNotFound, actors.CodeUnspecified, actors.CodeOverloaded} {
+		for _, accepts := range []bool{false, true} {
+			cause := &actors.Error{Code: code}
+			client := wrapper(func(_ context.Context, inv actors.Invocation) ([]byte, error) {
+				if accepts {
+					inv.AcceptTogether()
+				}
+				return nil, cause
+			})
+			reused := Balance.Of("alice", nil)
+			reused.Reply, reused.Err = &bankpb.Funds{}, cause
+			err := actors.ReadTogether(t.Context(), client, reused)
+			suspected := strings.Contains(fmt.Sprint(err), "does not support")
+			if !errors.Is(err, cause) || suspected != (!accepts && code != actors.CodeOverloaded) {
+				t.Errorf("%v, accepted: %t: got %v", code, accepts, err)
+			}
+			if reused.Reply != nil || reused.Err != nil {
+				t.Errorf("the query still has its earlier result %v, %v", reused.Reply, reused.Err)
+			}
 		}
 	}
 }
