@@ -1,7 +1,9 @@
 package master
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -188,4 +190,46 @@ func TestSendsKeepTheirOrderAtAGate(t *testing.T) {
 			t.Errorf("after %v: got %v and %v", code, sends[0].Reply, sends[1].Reply)
 		}
 	}
+}
+
+func TestContendedActorsOfTwoPeriods(t *testing.T) {
+	f := newLocalFixture(t)
+	listed := func() string {
+		var keys []string
+		for _, c := range f.Contended() {
+			keys = append(keys, c.GetActor().GetKey())
+		}
+		return strings.Join(keys, " ")
+	}
+	const half = int64(contendedMin / 2)
+	for range 2 {
+		f.wait(contentionPeriod)
+		for key, waited := range map[string]int64{"cheap": half - 1, "b": half, "a": half, "costly": 2 * half, "erased": 3 * half} {
+			f.contention.add(counterNamed(key), lockCost{waits: 2, conflicts: 3, waited: waited})
+		}
+	}
+	f.contention.forget(counterNamed("erased"))
+	wantExactly(t, "actors", listed(), "costly a b")
+	wantProtoText(t, f.Contended()[1], `actor {kind: "counter" key: "a"} waits: 4 conflicts: 6 waited: %d`, contendedMin)
+	f.wait(contentionPeriod)
+	wantExactly(t, "actors", listed(), "costly")
+
+	for i := range contendedKept {
+		f.contention.add(counterNamed(fmt.Sprint(i)), lockCost{waited: int64(time.Hour) - int64(i)})
+	}
+	wantExactly(t, "kept actors", len(f.contention.current), contendedKept)
+	f.contention.add(counterNamed("one more"), lockCost{})
+	wantExactly(t, "kept actors", len(f.contention.current), contendedKept/2+1)
+	wantExactly(t, "actors", listed(), "0 1 2 3 4 5 6 7 8 9")
+}
+
+func TestWaitIsCountedOnceAcrossRestarts(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.call(moveOf("a", "b", 1))
+	f.call(moveOf("a", "b", 2))
+	f.now += 7
+	f.deliverNext()
+	f.abortNext(messages.Abort_ABORT_CONFLICT)
+	f.deliverAll()
+	wantProtoText(t, f.env.Transactions.Report(), "committed: 2 waits: 1 waited: 7")
 }

@@ -8,6 +8,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -119,4 +122,110 @@ func TestExpiryWaitsForTheTransactionOfAnEarlierTimer(t *testing.T) {
 	f.ticks(10)
 	f.deliverAll()
 	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
+}
+
+func TestTurnsOfALocalTransactionDescribeIt(t *testing.T) {
+	f := newJobFixture(t, func(tx counterTx, _ int64) {
+		add.Send(tx, "b", &counterpb.AddRequest{Delta: 3}, actors.Atomic(), actors.CorrelationID("id"))
+	})
+	f.host.Turns.Replies = nil
+	wantStatuses(t, "0", f.call(command("a", "Job", 1, 1)))
+	log := f.unflushedTurns()
+	id := log[0].GetLocal().GetTransaction()
+	wantProtoText(t, log[0].GetLocal(), `transaction: %d payload: "\x08\x03" correlation_id: "id"`, id)
+	wantProtoText(t, log[1].GetLocal(), `transaction: %d
+		sends {kind: "counter" key: "b" method: "Add" payload: "\x08\x03" correlation_id: "id" from_kind: "counter" from_key: "a"}`, id)
+	wantExactly(t, "bytes of the receiver", localBytes(log[0].GetLocal()), 4+causeOverhead)
+	wantExactly(t, "bytes of the sender", localBytes(log[1].GetLocal()), 6+causeOverhead+sendOverhead)
+}
+
+// Each send counts twice: in the turns of its sender and of its receiver.
+func TestLargeTransactionIsLogged(t *testing.T) {
+	for _, c := range []struct {
+		path    string
+		padding int
+		want    string
+	}{
+		{"b>", heldBytesMax/2 - 1000, "committed: 1 local: 1"},
+		{"b>", heldBytesMax/2 - 10, "committed: 1"},
+		{"b>c>", heldBytesMax/4 - 1000, "committed: 1 local: 1"},
+		{"b>c>", heldBytesMax / 4, "committed: 1"},
+	} {
+		relay := actors.NewCommand[*wrapperspb.StringValue, *counterpb.Count]("counter", "Relay")
+		f := newLocalFixture(t)
+		f.env.Cfg.Behaviors["counter"] = counter(actors.On(relay, func(tx counterTx, m *wrapperspb.StringValue) (*counterpb.Count, error) {
+			if key, rest, found := strings.Cut(m.GetValue(), ">"); found {
+				relay.Send(tx, key, wrapperspb.String(rest), actors.Atomic())
+			}
+			return nil, nil
+		}))
+		start := moveOf("a", c.path+strings.Repeat(".", c.padding), 1)
+		start.Method = relay.Name()
+		f.call(start)
+		f.deliverAll()
+		wantProtoText(t, f.env.Transactions.Report(), "%s", c.want)
+	}
+}
+
+func TestLocalTransactionSharesAnEntryIfItFits(t *testing.T) {
+	for spare, want := range map[int]int{0: 3, -1: 1} {
+		f := newLocalFixture(t)
+		f.call(lockOf("b", 1))
+		f.call(moveOf("a", "b", 1))
+		f.mode.Set(shared.BlockResetting, true) // nothing is proposed
+		f.recorder.recordEnd(counterNamed("other"), f.turnOf(guard.Send), nil)
+		b := f.pipeline.open
+		f.env.Cfg.Limits.EntryBytes = b.bytes + f.activeCounter("a").prepared.heldBytes + spare
+		f.runner.endReadLocks(f.env.Tick + 100)
+		f.passes()
+		wantExactly(t, "turns of the first entry", len(b.entry.GetTurns()), want)
+		wantExactly(t, "turns of the open entry, after a full one", len(f.pipeline.open.entry.GetTurns()), 0)
+	}
+}
+
+func TestLocalAbortLeavesNothingInTheLog(t *testing.T) {
+	f := newLocalFixture(t)
+	failed := f.send(moveOf("a", "b fails", 1))
+	query := f.call(getOf("a"))
+	wantStatuses(t, "FAILED 0", failed, query)
+	wantExactly(t, "logged turns", len(f.unflushedTurns()), 0)
+
+	reader := f.call(lockOf("c", 1))
+	p := f.call(moveOf("a", "b c", 2))
+	f.now += int64(patienceMax)
+	f.ticks(1)
+	f.wantConflicts(t, 1)
+	wantExactly(t, "logged turns", len(f.unflushedTurns()), 0)
+	f.unlock("c", reader)
+	wantStatuses(t, "1", p)
+}
+
+func TestTransactionFromAnotherGroupStaysLogged(t *testing.T) {
+	f := newLocalFixture(t)
+	p := f.call(atomicOf("z", "a", "fails", 1, false))
+	wantExactly(t, "prepared turns", len(f.unflushedTurns()), 1)
+	f.deliverAll()
+	wantStatuses(t, "ABORT_FAILED", p)
+}
+
+func TestLocalSendThatNeedsAnotherMasterIsLogged(t *testing.T) {
+	f := newLocalFixture(t)
+	f.transactions.admit = func(t *turn) { f.ledger.redirect(t.req) }
+	p := f.send(moveOf("a", "b", 1))
+	next := f.call(command("a", "Add", 10, 2))
+	wantExactly(t, "lost conflicts", f.activeCounter("a").prepared.turn.conflicts, 0)
+	f.deliverAll()
+	wantStatuses(t, "1 11", p, next)
+}
+
+func TestLocalTransactionCreatesMissingIndexesFirst(t *testing.T) {
+	for others, want := range map[string]int{"b": 1, "rejects": 0} {
+		f := newLocalFixture(t)
+		f.env.Table().Level = ring.Level5
+		f.env.Cfg.Behaviors["counter"] = counter(actors.Index("value"))
+		f.failOver()
+		f.call(moveOf("a", others, 1))
+		wantExactly(t, "indexes with "+others, len(f.recorder.indexes[0].all), want)
+		f.wantValues(t, map[string]int64{"a": int64(want)})
+	}
 }

@@ -116,6 +116,7 @@ func TestTransactionIsAllOrNothing(t *testing.T) {
 		"b c rejects": {messages.Code_CODE_REJECTED, "it is closed", 0},
 		"b fails c":   {messages.Code_CODE_FAILED, "it is broken", 0},
 		"b c b":       {messages.Code_CODE_INVALID, "names counter/b twice", 0},
+		"b>a":         {messages.Code_CODE_INVALID, "names counter/a twice", 0},
 		"b a":         {messages.Code_CODE_INVALID, "names counter/a twice", 0},
 
 		"b c 4 5 6 7 8 9 10 11 12 13 14 15 16":    {messages.Code_CODE_OK, "", 1},

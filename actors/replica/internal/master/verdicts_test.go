@@ -2,13 +2,21 @@ package master
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 var noticed = actors.NewInternalCommand[*actors.Notice, *counterpb.Count]("counter", "Noticed")
@@ -70,5 +78,301 @@ func TestRefusedWatchIsCounted(t *testing.T) {
 	}
 	if got := f.incidents(protocol.WatchRefused); got != 1 {
 		t.Errorf("got %d refused watches, want 1", got)
+	}
+}
+
+// supervised is a master whose actor "parent" watches the actor "fails".
+type supervised struct {
+	*fixture
+	child   actors.ActorID
+	notices []string
+}
+
+func newSupervised(t *testing.T) *supervised {
+	s := &supervised{child: counterNamed("fails")}
+	s.fixture = newJobFixture(t, watchOrReset, actors.On(noticed, func(tx counterTx, n *actors.Notice) (*counterpb.Count, error) {
+		if n.GetChange() == actors.Failing {
+			s.notices = append(s.notices, tx.Actor().Key+": "+n.GetCause())
+		}
+		return nil, nil
+	}))
+	s.call(command("fails", "Add", 1, 0))
+	return s
+}
+
+func (s *supervised) watch() {
+	s.call(command("parent", "Job", 0, 0))
+	s.deliverAll()
+}
+
+// wantVerdicts checks the notices and the number of entries that the next verdicts cause.
+func (s *supervised) wantVerdicts(t *testing.T, want ...string) {
+	t.Helper()
+	s.flush()
+	s.notices = nil
+	s.deliverFor(3 * verdictTicks)
+	verdicts := slices.DeleteFunc(s.unflushedTurns(), func(e *messages.Turn) bool { return e.GetMethod() != protocol.FailingMethod })
+	if !slices.Equal(s.notices, want) || len(verdicts) != len(want) {
+		t.Fatalf("got the notices %q from %d verdicts, want %q", s.notices, len(verdicts), want)
+	}
+}
+
+func (f *fixture) skipTicksOf(d time.Duration) { f.env.Tick += uint64(d / f.env.Cfg.Limits.Tick) }
+
+// countsAsFailing reports whether the next review leaves an actor failing.
+func (f *fixture) countsAsFailing(key string) bool {
+	return f.verdicts.review(counterNamed(key), nil) == nil
+}
+
+func TestVerdictFollowsTheThirdFailureOnce(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	for i, want := range [][]string{nil, nil, {"parent: 2"}, nil} {
+		s.verdicts.add(s.child, strconv.Itoa(i), false)
+		s.call(command("fails", "Add", 1, 0))
+		s.wantVerdicts(t, want...)
+	}
+}
+
+func TestNewWatcherLearnsOnlyOfRecentFailures(t *testing.T) {
+	for pause, want := range map[time.Duration][]string{0: {"parent: held"}, protocol.RecoveredAfter: nil} {
+		s := newSupervised(t)
+		s.verdicts.add(s.child, "held", true)
+		s.wantVerdicts(t)
+		s.skipTicksOf(pause)
+		s.watch()
+		s.wantVerdicts(t, want...)
+		wantExactly(t, "actors with evidence", len(s.verdicts.actors), 1)
+		s.skipTicksOf(protocol.FailuresCountFor)
+		s.ticks(verdictTicks)
+		wantExactly(t, "actors with evidence", len(s.verdicts.actors), 0)
+	}
+}
+
+func TestRefusedVerdictIsRepeated(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	a := s.activeCounter("fails")
+	a.prepared = &preparedTurn{act: a, turn: &turn{}, row: &messages.PreparedTurn{Sends: []*messages.Send{{}}}}
+	s.skipTicksOf(2 * stalledAfter)
+	s.verdicts.add(s.child, "held", true)
+	s.wantVerdicts(t)
+	a.prepared = nil
+	s.wantVerdicts(t, "parent: held")
+}
+
+func TestWatchDuringAVerdictGetsItsOwn(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	s.call(command("late", "Job", 0, 0))
+	s.log.holdEntries = true
+	s.verdicts.add(s.child, "held", true)
+	s.ticks(verdictTicks)
+	s.deliverAll()
+	s.log.holdEntries = false
+	s.passes()
+	wantExactly(t, "needs no further verdict", s.verdicts.actors[s.child].reported, false)
+	s.deliverFor(2 * verdictTicks)
+	slices.Sort(s.notices)
+	wantExactly(t, "notices", fmt.Sprint(s.notices), "[late: held parent: held]")
+}
+
+func TestAtomicSendOfAWatcherCountsAsItsSend(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	for _, from := range []string{"parent", "other"} {
+		send := s.ledger.newTurn(&call.Request{Call: atomicOf(from, "fails", "", 1, false)})
+		wantExactly(t, from, s.activeCounter("fails").watchedBy(send), from == "parent")
+	}
+}
+
+func TestNodeWithoutTheKindGivesNoVerdict(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	delete(s.env.Cfg.Behaviors, "counter")
+	s.verdicts.report(s.child, s.verdicts.add(s.child, "held", true))
+	wantExactly(t, "queued verdicts", s.Pending(), 0)
+}
+
+func TestEvidenceAndVerdictsAreBounded(t *testing.T) {
+	s := newSupervised(t)
+	s.watch()
+	name := func(i int) actors.ActorID { return counterNamed(fmt.Sprintf("%04d", i)) }
+	for i := range unwatchedMax + 1 {
+		s.verdicts.add(name(i), "held", true)
+	}
+	s.verdicts.turnFailed(s.turnOf(guard.Send), "broken", false)
+	s.failWork(messages.WorkType_WORK_TYPE_TIMER, 0)
+	wantExactly(t, "unwatched actors", len(s.verdicts.actors), unwatchedMax)
+	wantExactly(t, "a watched actor is added", s.verdicts.add(s.child, "held", true) != nil, true)
+	s.ticks(verdictTicks)
+	for i := range unwatchedMax {
+		wantExactly(t, name(i).String(), s.verdicts.actors[name(i)].reported, i < verdictsMax)
+	}
+	wantExactly(t, "evidence in another group", newLevel5Fixture(t).verdicts.add(s.child, "held", true), nil)
+}
+
+func TestWhichErrorsCountAsFailures(t *testing.T) {
+	const held = protocol.FailingAfter
+	for class, want := range map[guard.Class][6]int{
+		guard.Command:    {0, 0, 0, held, 1, 0},
+		guard.Send:       {1, 1, 0, held, 0, 0},
+		guard.AtomicSend: {1, 0, 0, held, 0, 0},
+		guard.Timer:      {},
+		guard.TaskStep:   {},
+	} {
+		c := newGuardCell(t, class)
+		if class == guard.TaskStep {
+			c.turn.Task = &actors.TaskInfo{}
+		}
+		vs := c.verdicts
+		var got [6]int
+		for i, fail := range []func(){
+			func() { vs.errorReturned(c.turn, &messages.Reply{Code: messages.Code_CODE_FAILED}) },
+			func() { vs.errorReturned(c.turn, &messages.Reply{Code: messages.Code_CODE_INVALID}) },
+			func() { vs.errorReturned(c.turn, &messages.Reply{Code: messages.Code_CODE_OVERLOADED}) },
+			func() { vs.errorReturned(c.turn, &messages.Reply{Hold: 1}) },
+			func() { vs.checkActivation(c.turn, protocol.ErrUnreadableState) },
+			func() { vs.checkActivation(c.turn, errors.New("bad request")) },
+		} {
+			clear(vs.actors)
+			fail()
+			if e := vs.actors[c.act.ID]; e != nil {
+				got[i] = e.count
+			}
+		}
+		wantExactly(t, fmt.Sprintf("class %b", class), got, want)
+	}
+}
+
+func TestActorRecoversAfterAQuietPeriod(t *testing.T) {
+	c := newGuardCell(t, guard.Command)
+	for range 2 { // first as a new master, which has no evidence yet
+		c.skipTicksOf(protocol.RecoveredAfter - 1)
+		wantExactly(t, "failing", c.countsAsFailing("a"), true)
+		c.env.Tick++
+		wantExactly(t, "notice", string(c.verdicts.review(c.act.ID, nil)), string(encode(&actors.Notice{Change: actors.Recovered})))
+		wantExactly(t, "actors with evidence", len(c.verdicts.actors), 0)
+		c.verdicts.turnFailed(c.turn, "broken", false)
+	}
+}
+
+func TestActorFailsUntilItsFailedSendEnds(t *testing.T) {
+	c := newGuardCell(t, guard.Send)
+	c.verdicts.turnFailed(c.turn, "broken", false)
+	c.skipTicksOf(time.Hour)
+	other := c.turnOf(guard.Send)
+	other.Delivery.FromKey = "other"
+	c.verdicts.sendEnded(other)
+	wantExactly(t, "after another sender's send", c.countsAsFailing("a"), true)
+	c.verdicts.sendEnded(c.turn)
+	wantExactly(t, "after the failed send", c.countsAsFailing("a"), false)
+}
+
+// failWork lists the work "w" of the actor a as failing.
+func (f *fixture) failWork(sort messages.WorkType, hold uint64) *failing.Record {
+	r := failing.NewRecord(1, 0, &messages.FailingWork{Type: sort, Kind: "counter", Key: "a", Name: "w"}, 1)
+	f.failing.Failed(r, &messages.Reply{Hold: hold})
+	return r
+}
+
+func TestActorFailsWhileItsWorkDoes(t *testing.T) {
+	const timer, task = messages.WorkType_WORK_TYPE_TIMER, messages.WorkType_WORK_TYPE_TASK
+	for name, c := range map[string]struct {
+		sort         messages.WorkType
+		changedTimer string
+		ends, want   bool
+	}{
+		"timer":                   {timer, "other", false, true},
+		"changed timer":           {timer, "w", false, false},
+		"task named like a timer": {task, "w", false, true},
+		"ended task":              {task, "other", true, false},
+		"send to another actor":   {messages.WorkType_WORK_TYPE_SEND, "other", false, false},
+	} {
+		cell := newGuardCell(t, guard.Command)
+		r := cell.failWork(c.sort, 0)
+		cell.verdicts.recorded(cell.act, cell.turn, &actors.Effects{Timers: []*messages.TimerChange{{Name: c.changedTimer}}})
+		if c.ends {
+			cell.failing.Ended(r, false)
+		}
+		cell.skipTicksOf(time.Hour)
+		wantExactly(t, name, cell.countsAsFailing("a"), c.want)
+	}
+	for hold, want := range map[uint64]int{0: 1, 1: protocol.FailingAfter} {
+		f := newLocalFixture(t)
+		f.failWork(timer, hold)
+		wantExactly(t, "failures", f.verdicts.actors[counterNamed("a")].count, want)
+	}
+}
+
+func TestSubscriberFailsDuringItsPause(t *testing.T) {
+	alone := protocol.TopicHeader{Number: 1}
+	for name, c := range map[string]struct {
+		failedFor time.Duration
+		nextFrom  string
+		next      protocol.TopicHeader
+		want      bool
+	}{
+		"another topic's message": {time.Minute, "other", alone, true},
+		"the rest of the batch":   {time.Hour, "a", protocol.TopicHeader{Number: 2, Previous: 1}, true},
+		"the repetition":          {time.Minute, "a", alone, false},
+	} {
+		cell := newGuardCell(t, guard.Send)
+		cell.skipTicksOf(time.Minute)
+		cell.verdicts.turnFailed(cell.turn, "broken", false)
+		cell.skipTicksOf(c.failedFor)
+		cell.turn.Delivery.GiveUp = protocol.TakenBackForPause
+		cell.verdicts.sendEnded(cell.turn)
+		cell.turn.Delivery = &messages.Delivery{FromKind: "counter", FromKey: c.nextFrom, CorrelationId: c.next.Encode()}
+		cell.verdicts.sendEnded(cell.turn)
+		cell.skipTicksOf(min(c.failedFor, protocol.SubscriberPauseMax) + 2*protocol.ProbeInterval - 1)
+		wantExactly(t, "after "+name, cell.countsAsFailing("a"), c.want)
+		cell.env.Tick++
+		wantExactly(t, "after the pause", cell.countsAsFailing("a"), false)
+	}
+}
+
+func TestWhichTurnsEndTheBackoffOfAFailingActor(t *testing.T) {
+	changed := actors.Effects{Changed: true}
+	for name, c := range map[string]struct {
+		from, method  string
+		done          actors.Effects
+		verdict, want bool
+	}{
+		"a watcher's change":          {"parent", "Add", changed, true, true},
+		"a watcher's bucket":          {"parent", "Add", actors.Effects{Buckets: []*messages.BucketWrite{{}}}, true, true},
+		"any deletion":                {"other", "Add", actors.Effects{Deleted: true}, true, true},
+		"no change":                   {"parent", "Add", actors.Effects{}, true, false},
+		"a rejection":                 {"parent", "Add", actors.Effects{Changed: true, Rejection: &messages.Rejection{}}, true, false},
+		"a new watch":                 {"parent", protocol.WatchMethod, changed, true, false},
+		"another actor's change":      {"other", "Add", changed, true, false},
+		"a change before the verdict": {"parent", "Add", changed, false, false},
+	} {
+		s := newSupervised(t)
+		s.watch()
+		a := s.activeCounter("fails")
+		panicked := s.turnOf(guard.Command)
+		panicked.req.Call.Key = "fails"
+		for range 10 {
+			s.runner.countFailure(a, panicked, false, "broken")
+		}
+		if c.verdict {
+			s.wantVerdicts(t, "parent: broken")
+		}
+		send := s.turnOf(guard.Send)
+		send.Delivery.FromKey, send.Method.Name = c.from, c.method
+		s.verdicts.recorded(a, send, &c.done)
+		wantExactly(t, name+" ends the backoff", a.backoff == turns.Backoff{}, c.want)
+		wantExactly(t, name+" ends the quarantine", s.runner.quarantined(s.child, panicked) == nil, c.want)
+		wantExactly(t, name+" ends the evidence", len(s.verdicts.actors) == 0, c.done.Deleted)
+	}
+}
+
+func TestActorWithUnreadableWatchersCountsAsWatched(t *testing.T) {
+	for f, want := range map[*fixture]bool{newLocalFixture(t): true, newTransactionFixture(t): false} {
+		pt := f.state.PartitionAt(1)
+		all := rows.Key(pt.Space, nil)
+		f.store.CorruptRange(all, rows.PrefixEnd(all))
+		wantExactly(t, "watched", f.verdicts.isWatched(pt, counterNamed("a")), want)
 	}
 }
