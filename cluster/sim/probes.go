@@ -47,7 +47,7 @@ var probes = []Probe{
 	{"a mastership ended with effects that were not proposed", false},
 	{"a mastership ended with pending proposals", true},
 	{"a mastership ended with queries to confirm", false},
-	{"a mastership ended with replies behind the gate", true},
+	{"a mastership ended with replies that waited for a commit", true},
 	{"a mastership ended with turns that ran", false},
 	{"a mastership transfer took too long", false},
 	{"a new master found a prepared turn", false},

@@ -142,7 +142,7 @@ func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 	if a.Batch != 0 && !d.env.Planted("dup-ungated") {
 		d.env.Reached("a retry arrived before the first attempt was committed")
 		b := d.pipeline.batch(a.Batch)
-		b.replies = append(b.replies, gatedReply{t.req, reply})
+		b.replies = append(b.replies, heldReply{t.req, reply})
 		return
 	}
 	d.ledger.answer(t.req, reply)

@@ -85,7 +85,7 @@ type batch struct {
 	bytes   int
 	entry   *messages.Entry // nil once it is committed
 	answers []*apply.Answer
-	replies []gatedReply
+	replies []heldReply
 	// spans are recorded after the commit.
 	spans []library.FinishedSpan
 	// broadcasts are sent after the commit.
@@ -115,8 +115,8 @@ func (b *batch) seal(id actors.ActorID) {
 	b.sealed[id], b.urgent = true, true
 }
 
-// gatedReply is a reply that waits for a commit.
-type gatedReply struct {
+// heldReply is a reply that waits for a commit.
+type heldReply struct {
 	req   *call.Request
 	reply *messages.Reply
 }

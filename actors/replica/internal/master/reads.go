@@ -75,7 +75,7 @@ type read struct {
 	executed  bool
 	answered  bool
 	confirmed bool
-	gated     gatedReply
+	held      heldReply
 	// saw is the partition's newest batch that was not committed when the query ran.
 	saw *batch
 	// failed is the command whose error this is; nil for a query. Until it is answered,
@@ -109,18 +109,18 @@ func (rs *reads) arriveConfirmed() *read {
 // is answered when the mastership ends.
 func (rs *reads) arriveQuestion(req *call.Request, ask func()) *read {
 	rd := rs.arrive()
-	rd.executed, rd.gated.req, rd.ask = true, req, ask
+	rd.executed, rd.held.req, rd.ask = true, req, ask
 	return rd
 }
 
 // holdReply keeps the reply of a query that ran until it is safe to send.
-func (rs *reads) holdReply(rd *read, g gatedReply) {
+func (rs *reads) holdReply(rd *read, g heldReply) {
 	rs.holdUntil(rs.pipeline.newest[rs.ledger.partOf(g.req).Offset], rd, g)
 }
 
 // holdUntil is holdReply for a query that has seen no later batch than saw, which may be nil.
-func (rs *reads) holdUntil(saw *batch, rd *read, g gatedReply) {
-	rd.executed, rd.gated, rd.saw = true, g, saw
+func (rs *reads) holdUntil(saw *batch, rd *read, g heldReply) {
+	rd.executed, rd.held, rd.saw = true, g, saw
 	if rd.saw != nil {
 		// A caller now waits for this batch, even if only slow handlers have filled it.
 		rd.saw.urgent = true
@@ -222,19 +222,19 @@ func (rs *reads) tryAnswer(rd *read) {
 	}
 	rd.answered = true
 	// A slave with a faster disk may have applied more, and shown that index to the caller.
-	rd.gated.reply.Index = max(rs.state.Applied, rd.index)
+	rd.held.reply.Index = max(rs.state.Applied, rd.index)
 	if rd.exact > 0 {
-		rd.gated.reply.Index = rd.exact
+		rd.held.reply.Index = rd.exact
 		if rd.saw != nil {
-			rd.gated.reply.Index = max(rd.exact, rd.saw.index)
+			rd.held.reply.Index = max(rd.exact, rd.saw.index)
 		}
 	}
 	if rd.failed != nil {
-		rs.ledger.abandon(rd.failed, rd.gated.reply)
+		rs.ledger.abandon(rd.failed, rd.held.reply)
 		return
 	}
-	rs.ledger.partOf(rd.gated.req).queries++
-	rs.ledger.answer(rd.gated.req, rd.gated.reply)
+	rs.ledger.partOf(rd.held.req).queries++
+	rs.ledger.answer(rd.held.req, rd.held.reply)
 }
 
 // answerError answers a turn with a final error: nothing was changed, and nothing will be. Only the current
@@ -252,7 +252,7 @@ func (rs *reads) answerError(t *turn, reply *messages.Reply) {
 		rd = rs.arrive()
 		rd.failed = t
 	}
-	rs.holdReply(rd, gatedReply{t.req, reply})
+	rs.holdReply(rd, heldReply{t.req, reply})
 }
 
 // ticked repeats a check whose answer is late: messages get lost.
@@ -277,7 +277,7 @@ func (rs *reads) reset() {
 			if rd.failed != nil {
 				rs.ledger.abandon(rd.failed, reply)
 			} else {
-				rs.ledger.answer(rd.gated.req, reply)
+				rs.ledger.answer(rd.held.req, reply)
 			}
 		}
 	}

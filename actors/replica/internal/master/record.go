@@ -230,10 +230,10 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if rc.env.Planted("ungated-reply") {
 		rc.ledger.answer(t.req, reply)
 	} else {
-		b.replies = append(b.replies, gatedReply{t.req, reply})
+		b.replies = append(b.replies, heldReply{t.req, reply})
 	}
 	for _, again := range t.again {
-		b.replies = append(b.replies, gatedReply{again, cloneReply(reply)})
+		b.replies = append(b.replies, heldReply{again, cloneReply(reply)})
 	}
 	rc.closeIfFull()
 }

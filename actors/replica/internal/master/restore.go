@@ -154,7 +154,7 @@ func (m *Master) proposeStep(pt *apply.Partition, step *messages.RestoreStep, re
 		reply(state)
 	}}
 	m.ledger.started(req)
-	b.replies = append(b.replies, gatedReply{req, &messages.Reply{Code: messages.Code_CODE_OK}})
+	b.replies = append(b.replies, heldReply{req, &messages.Reply{Code: messages.Code_CODE_OK}})
 	m.pipeline.queue = append(m.pipeline.queue, b)
 	m.env.Wake()
 }

@@ -444,7 +444,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		if lock := t.readLock(); lock != nil && done.Err == nil {
 			reply.Lock = rn.addReadLock(a, lock)
 		}
-		switch g := (gatedReply{t.req, reply}); {
+		switch g := (heldReply{t.req, reply}); {
 		case t.req.Evaluation:
 			rn.reads.holdValue(t.read, g, a.ID, a.changed)
 		case t.req.Call.GetCause().GetAsked(): // the partition's other turns may wait for the asker, to share its round
@@ -490,7 +490,7 @@ func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
 	b := rn.pipeline.newest[t.pt.Offset]
 	// The cluster retries its own work, so this failure is not final, and needs no check of the majority.
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
-		g := gatedReply{req, cloneReply(reply)}
+		g := heldReply{req, cloneReply(reply)}
 		if b == nil {
 			rn.ledger.answer(g.req, g.reply)
 		} else {

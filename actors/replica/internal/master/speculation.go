@@ -167,7 +167,7 @@ func (m *Master) noteEnded() {
 	}
 	m.env.ReachedIf(len(p.queue)+len(p.open.entry.GetTurns()) > 0, "a mastership ended with effects that were not proposed")
 	m.env.ReachedIf(len(p.inFlight) > 0, "a mastership ended with pending proposals")
-	m.env.ReachedIf(waiting > 0, "a mastership ended with replies behind the gate")
+	m.env.ReachedIf(waiting > 0, "a mastership ended with replies that waited for a commit")
 	m.env.ReachedIf(len(m.reads.asked)+len(m.reads.arrived) > 0, "a mastership ended with queries to confirm")
 	m.env.ReachedIf(len(m.active.pool.Running()) > 0, "a mastership ended with turns that ran")
 }
