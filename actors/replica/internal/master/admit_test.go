@@ -153,3 +153,18 @@ func TestFullDiskStillAllowsReadsAndDeletions(t *testing.T) {
 	p.want("the disk is named", got[0].GetDiskFull(), true)
 	p.want("a subscription", p.runner.refuseForSpace(actors.ActorID{Kind: actors.SubscriptionKind}, p.turnOf(guard.Command)), "<nil>")
 }
+
+func TestMessageGoesToTheCurrentCommandOfItsSubscription(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	r.do("reader", "subscribe")
+	r.call(&messages.Call{Kind: "room", Key: "ann", Method: "Do", Payload: encode(wrapperspb.String("publish hello"))})
+	for len(r.inNetwork) > 0 {
+		if c := r.inNetwork[0].Call; c.GetKey() == "reader" && c.GetMethod() == "Do" {
+			c.Method = "Removed"
+		}
+		r.deliverNext()
+	}
+	if r.done["hello"] != 1 {
+		t.Errorf("these ran: %v; want the message once", r.done)
+	}
+}

@@ -137,11 +137,13 @@ func TestEndOfATimerFiresTheNextUnlessTheMasterIsBlocked(t *testing.T) {
 }
 
 func TestTimerThatIsReplacedAtTheSameTimeRunsItsNewCommand(t *testing.T) {
+	var due time.Time
 	p := newProbe(t, actors.On(actors.NewCommand[probeText, probeText]("probe", "Arm"),
 		func(tx *actors.Tx[probeText], m probeText) (probeText, error) {
-			probeDo.Schedule(tx, m, actors.Named("t"), actors.At(tx.Now().Truncate(time.Hour)))
+			probeDo.Schedule(tx, m, actors.Named("t"), actors.At(due))
 			return m, nil
 		}))
+	due = time.Unix(0, p.now).Add(p.env.Cfg.Limits.Tick)
 	p.run(p.script("old").method("Arm"))
 	_, finish := p.occupy(p.query())
 	p.run(p.script("new").method("Arm"))
@@ -159,8 +161,11 @@ func TestTimersBeyondTheQuotaWaitForSlots(t *testing.T) {
 	}
 	p.passes()
 	p.log.holdEntries, p.ran = true, nil
-	p.ticks(2)
-	p.want("some timers wait", len(p.ran) < count, true)
+	p.ticks(1)
+	p.firing.ticked(p.now)
+	p.firing.fireReady()
+	p.passes()
+	p.want("timers with a slot", len(p.ran), p.env.Throttle.Window())
 	p.release()
 	p.ticks(1)
 	p.want("fired", len(p.ran), count)
@@ -193,6 +198,8 @@ func TestOnlyATimelyCommandPostponesAnExpiry(t *testing.T) {
 	got = p.run(p.script("b"))
 	p.now += int64(time.Hour)
 	p.want("a command at a gate", slices.Concat(got, p.run(p.query())), "- a")
+	p.crowds.visits[0].turns[0].arrived = p.now
+	p.want("a late command at a gate", p.run(p.query()), "OK")
 }
 
 func TestQueryOfASlowActorWaitsOnlyForItsExpiry(t *testing.T) {
@@ -213,4 +220,25 @@ func TestQuestionAboutAnActorWhoseExpiryCannotRun(t *testing.T) {
 	p.want("behind a timely command", p.run(p.inspection())[0].GetCode(), actors.CodeOK)
 	p.mode.Set(shared.BlockPaused, true)
 	p.want("during a pause", p.run(p.inspection()), "NOT_MASTER")
+}
+
+func TestExpiryEndsReadLocks(t *testing.T) {
+	p := newExpiringProbe(t)
+	reader := p.query()
+	reader.Cause = lockOf("x", 1).GetCause()
+	p.want("reader", p.run(reader), "a")
+	p.now += int64(time.Hour)
+	p.want("query", p.run(p.query()), "OK")
+	p.want("locked", p.activation().locked(), false)
+}
+
+func TestExpiredActorIsDeletedBeforeALateCommandOfItsBatch(t *testing.T) {
+	p := newExpiringProbe(t)
+	p.deploy(actors.ExpireAfter(2 * time.Minute)) // so the first firing only moves the timer
+	_, finish := p.occupy(p.query())
+	p.now += int64(time.Hour)
+	p.ticks(1)
+	got := p.run(p.script("b"))
+	finish()
+	p.want("reply", got, "b")
 }

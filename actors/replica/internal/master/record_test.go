@@ -308,3 +308,32 @@ func TestLargeStateIsLoggedOncePerActivation(t *testing.T) {
 		p.want("warnings", strings.Count(logged.String(), "large actor state"), min(i, 1))
 	}
 }
+
+func TestReceiverSendsNothingBackUnasked(t *testing.T) {
+	p := newProbe(t)
+	atomic := p.script("b").atomicFrom("ann", 1)
+	p.want("replies", p.run(p.script("a").sentBy("ann", 1, 0), p.script("reject").sentBy("ann", 2, 0), atomic), "a REJECTED ab")
+	p.want("sends", len(p.delivered), 0)
+}
+
+func TestTurnOfATimerLogsItsCause(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("timer:a"))
+	p.ticks(2)
+	p.want("timer", p.lastTurn().GetCause().GetFired().GetName(), "t")
+}
+
+func TestPreparedTurnCanFillAnEntry(t *testing.T) {
+	p := newProbe(t)
+	p.env.Cfg.Limits.EntryBytes = 1
+	before := p.log.LastIndex()
+	p.run(p.script("atomic"), p.script("atomic").to("y"))
+	p.want("entries", p.log.LastIndex()-before, 2)
+}
+
+func TestCanceledTimerGetsNoTrace(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("timer"))
+	p.runTraced(p.script("cancel-timer"), 0)
+	p.want("trace", p.lastTurn().GetTimers()[0].GetTrace(), "<nil>")
+}

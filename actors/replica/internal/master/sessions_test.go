@@ -134,3 +134,17 @@ func TestRunningRequestsCountTowardAFullSession(t *testing.T) {
 	p.sessions.get(p.partition(), calls[2].GetRequest().GetClient()).Answers.Count = apply.SessionAnswersMax
 	p.want("replies", p.run(calls...), "a INVALID ac")
 }
+
+func TestSessionsCountForTheirAnswers(t *testing.T) {
+	p := newProbe(t)
+	for i, script := range []string{"fail", "a"} {
+		c := p.script(script).numbered(uint64(i+1), 1)
+		p.run(c)
+		s := p.sessions.fresh[0]
+		p.want("memory", p.sessions.bytes, cachedSessionBytes+s.Bytes())
+		p.want("reused, changed", []bool{s.reused, s.changed != nil}, []bool{i > 0, i > 0})
+	}
+	p.run(p.script("fail").withKey(1))
+	p.flush()
+	p.want("sessions after a write of rows", len(p.sessions.byID), 1)
+}
