@@ -183,3 +183,17 @@ func TestTimerReplacedInItsBatch(t *testing.T) {
 		t.Errorf("the timer ran with %v, want the request of its replacement", rang)
 	}
 }
+
+// A loaded master does not look at its batches in every tick, so it may not know when a handler began.
+func TestSkippedChecksDoNotCountTowardTheLimit(t *testing.T) {
+	w := newTickedWorkers(t, 1, Limits{TurnTicks: 10})
+	for range 2 {
+		reply := w.queue("x", 5)[0]
+		w.tick += 20
+		w.master().env.Tick = w.tick
+		w.run(6)
+		if reply().GetCode() != messages.Code_CODE_OK {
+			t.Fatalf("got %v, want success", reply())
+		}
+	}
+}

@@ -21,6 +21,8 @@ type Activation struct {
 	// turn is the batch's current turn, and waited is how many ticks after Started it began.
 	waited uint64
 	turn   int
+	// begun is set once Ran has seen the batch run.
+	begun bool
 
 	idleSince int64 // nanoseconds of the steady clock
 	// member is the struct that embeds this Activation; nil while the actor is in no pool.
@@ -37,12 +39,16 @@ func (a *Activation) activation() *Activation { return a }
 // IdleSince is the steady clock's time at which the actor last became idle.
 func (a *Activation) IdleSince() int64 { return a.idleSince }
 
-// Ran returns for how many ticks the current turn of the newest batch has run. It must be
-// called at each tick.
+// Ran returns for how many ticks the current turn of the newest batch has run. If the caller skips ticks, the
+// result may be too low, but never too high.
 func (a *Activation) Ran(b *Batch, tick uint64) uint64 {
-	if current := b.Current(); !b.Begun() || current != a.turn {
+	begun := b.Begun()
+	if current := b.Current(); !begun || current != a.turn {
 		a.waited, a.turn = tick-a.Started, current
+	} else if !a.begun && tick > a.Started {
+		a.waited = tick - a.Started - 1 // it may have waited for a worker until the last tick
 	}
+	a.begun = begun
 	return tick - a.Started - a.waited
 }
 
@@ -193,6 +199,7 @@ func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, limit int) []A {
 func (p *Pool[A]) Start(a A, tick uint64) {
 	v := a.activation()
 	v.Started, v.waited, v.turn = tick, 0, 0
+	v.begun = false
 	p.running = append(p.running, a)
 }
 

@@ -37,6 +37,7 @@ type Queries struct {
 	// ready are the actors that may start a round. They take turns.
 	ready   []*actor
 	running int
+	sweeper shared.Sweeper
 }
 
 // actor is an actor with live queries.
@@ -190,9 +191,12 @@ func (qs *Queries) Committed(e *messages.Entry, index uint64) {
 
 // Tick ends the waits that are over, and forgets what no subscriber needs any more.
 func (qs *Queries) Tick() {
-	if len(qs.all) == 0 || !qs.env.Every(sweepTicks) {
-		return
+	if len(qs.all) > 0 && qs.env.Every(sweepTicks) {
+		qs.sweeper.Run(qs.env, qs.sweepAll)
 	}
+}
+
+func (qs *Queries) sweepAll() {
 	now := qs.env.Cfg.Steady()
 	shrunk := map[*actor]struct{}{}
 	qs.all = slices.DeleteFunc(qs.all, func(q *query) bool {

@@ -58,6 +58,7 @@ type Master struct {
 	gates       gates
 	contention  contention
 	topicLags   topicLags
+	sweeper     shared.Sweeper
 	// limiter is nil except in partition 0.
 	limiter *limiter
 	// The parts in speculation are replaced by each reset.
@@ -129,12 +130,7 @@ func (m *Master) Work() {
 
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.
 func (m *Master) Tick() {
-	m.runner.checkSlowActors()
-	m.runner.endReadLocks(m.env.Tick)
-	m.transactions.ticked()
-	m.gates.ticked()
-	m.crowds.ticked()
-	m.asks.ticked()
+	m.sweeper.Run(m.env, m.sweep)
 	m.contention.ticked()
 	m.reads.ticked()
 	m.tasks.Tick()
@@ -147,6 +143,16 @@ func (m *Master) Tick() {
 	if m.sessions.trim() || m.active.needsWrite() {
 		m.log.Flush()
 	}
+}
+
+// sweep is the part of a tick that visits every running or waiting turn. A loaded master skips it in some ticks.
+func (m *Master) sweep() {
+	m.runner.checkSlowActors()
+	m.runner.endReadLocks(m.env.Tick)
+	m.transactions.ticked()
+	m.gates.ticked()
+	m.crowds.ticked()
+	m.asks.ticked()
 }
 
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.

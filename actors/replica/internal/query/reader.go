@@ -194,7 +194,7 @@ func (r *Reader) Shrunk() {
 
 // Tick ends the stale reads, checks and watches that have timed out.
 func (r *Reader) Tick() {
-	r.readers.ticked()
+	r.readers.sweeper.Run(r.env, r.readers.ticked)
 	r.stale.age.ticked()
 	r.stale.ticked()
 	r.events.ticked()

@@ -30,6 +30,8 @@ type staleReaders struct {
 	bytes int
 	// looked is the newest entry that was checked for changes to the readers' actors.
 	looked uint64
+	// sweeper runs ticked.
+	sweeper shared.Sweeper
 }
 
 // staleReader is one such activation.
