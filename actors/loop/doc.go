@@ -3,8 +3,8 @@
 //
 // Loop is a protoactor dispatcher. Each pass has this order:
 //
-//  1. It drains the mailboxes that have messages, one after the other, until none is left or it
-//     has run a limited number of them.
+//  1. It drains the mailboxes that have messages, one after the other, until none is left, it
+//     has run a limited number of them, or it has lasted for several calls of [Loop.Urge].
 //  2. It runs the end-of-pass hooks. They process what all actors produced, together: one write
 //     to the disk, one frame for each peer.
 //  3. It calls the function set by [Loop.Pace], which may sleep to collect more work.
@@ -15,7 +15,7 @@
 //     locks. The exception is a handler that has blocked and lost the loop.
 //  2. The hooks see everything that the pass produced.
 //  3. After each hand-off and each call of [Loop.Urge], the engine's own actors run before any
-//     more user code.
+//     more user code. If they take a whole pass, user code gets the next one, so neither starves.
 //
 // It assumes that the engine's actors and the hooks never block, and that user code runs between
 // [Loop.EnterUser] and [Loop.LeaveUser]. In production one goroutine calls Run. A simulation

@@ -5,8 +5,13 @@ import (
 	"sync/atomic"
 )
 
-// wakeupsMax limits a pass, so that the hooks run regularly on a busy loop.
-const wakeupsMax = 2048
+// These limit a pass, so that the hooks run regularly on a busy loop.
+const (
+	wakeupsMax = 2048
+	// urgesMax counts the mailboxes during which Urge was called, so it limits the time. On a slow node, ticks and retries keep
+	// the engine's mailboxes from ever being empty together. Until the pass ends, nothing is written and no handler runs.
+	urgesMax = 4
+)
 
 // Loop queues mailboxes and runs them. Schedule and Close may be called from any
 // goroutine. Run is called by one goroutine at a time, except after HandOff.
@@ -23,6 +28,10 @@ type Loop struct {
 	// in parked until the pass ends.
 	urged  bool
 	parked []job
+	// urges counts the calls of Urge.
+	urges atomic.Uint64
+	// owed is the number of further calls that give no priority, because user code has waited as long.
+	owed int
 
 	// owner identifies the goroutine that runs the loop. A goroutine that finds another
 	// number than its own has lost the loop.
@@ -75,11 +84,17 @@ func (d UserDispatcher) Schedule(run func()) { d.l.add(job{run: run, user: true}
 // Throughput implements actor.Dispatcher.
 func (d UserDispatcher) Throughput() int { return d.l.Throughput() }
 
-// Urge gives the engine's mailboxes priority over user code until they are empty and a
-// pass has ended. It may be called from any goroutine.
+// Urge gives the engine's mailboxes priority over user code until a pass has ended, normally
+// because they are empty. Repeated calls end a long pass, and user code then gets the next one.
+// It may be called from any goroutine.
 func (l *Loop) Urge() {
+	l.urges.Add(1)
 	l.mu.Lock()
-	l.urged = true
+	if l.owed > 0 {
+		l.owed--
+	} else {
+		l.urged = true
+	}
 	l.mu.Unlock()
 }
 
@@ -156,13 +171,19 @@ func (l *Loop) await(me uint64) bool {
 // was handed off in the meantime.
 func (l *Loop) pass(me uint64, pick func(n int) int) (wakeups int, mine bool) {
 	l.runHooks(l.starts)
-	for wakeups < wakeupsMax && l.runNext(me, pick) {
+	seen := l.urges.Load()
+	urges := 0
+	for wakeups < wakeupsMax && urges < urgesMax && l.runNext(me, pick) {
 		wakeups++
 		if l.owner.Load() != me {
 			return wakeups, false
 		}
+		if now := l.urges.Load(); now != seen {
+			seen = now
+			urges++
+		}
 	}
-	l.endPass()
+	l.endPass(urges == urgesMax)
 	return wakeups, true
 }
 
@@ -191,17 +212,21 @@ func (l *Loop) runHooks(hooks []func()) {
 	})
 }
 
-func (l *Loop) endPass() {
+func (l *Loop) endPass(long bool) {
 	l.runHooks(l.hooks)
-	l.unpark()
+	l.unpark(long)
 }
 
 // unpark ends the engine's priority with the pass. A priority that was requested too late
 // for this pass applies to the next pass.
-func (l *Loop) unpark() {
+func (l *Loop) unpark(longPass bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.owed = 0
 	if len(l.parked) > 0 {
+		if longPass {
+			l.owed = urgesMax - 1
+		}
 		l.queue = append(l.parked, l.queue[l.head:]...)
 		l.head = 0
 		l.parked, l.urged = nil, false

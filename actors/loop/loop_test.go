@@ -169,3 +169,29 @@ func TestLoopSurvivesAnUnfinishedVisit(t *testing.T) {
 		t.Errorf("the next mailbox ran: %v; the visit is %d", ran, l.Visit())
 	}
 }
+
+// On a slow node, a tick arrives during each mailbox, and the engine always has work.
+func TestSlowEngineStarvesNeitherHooksNorHandlers(t *testing.T) {
+	l := New()
+	order := ""
+	l.AtPassEnd(func() { order += " " })
+	var engine func()
+	engine = func() {
+		order += "e"
+		l.Schedule(engine)
+		l.Urge()
+	}
+	l.Schedule(engine)
+	for range 10 {
+		l.User().Schedule(func() {
+			order += "u"
+			l.Urge()
+		})
+	}
+	for range 4 {
+		l.Step(nil)
+	}
+	if want := "eeee uuuu eeee uuuu "; order != want {
+		t.Errorf("order %.50q, want %q", order, want)
+	}
+}

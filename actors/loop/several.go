@@ -27,7 +27,7 @@ func StepAll(loops []*Loop, pick func(n int) int) (more bool) {
 	for wakeups := 0; len(passing) > 0; wakeups++ {
 		i := pick(len(passing))
 		if l := passing[i]; wakeups >= wakeupsMax || !l.runNext(l.owner.Load(), pick) {
-			l.endPass()
+			l.endPass(false)
 			passing = slices.Delete(passing, i, i+1)
 		}
 	}
