@@ -228,10 +228,6 @@ func TestLiveQueryOutlastsDeadlinesOfInterceptors(t *testing.T) {
 func TestTenThousandLiveQueries(t *testing.T) {
 	testkit.Slow(t)
 	const followers, slowFollowers = 10_000, 50
-	actorCount := int64(followers)
-	if testing.Short() { // the race detector is too slow for a burst of commands to so many actors
-		actorCount = 1000
-	}
 	cfg := parcelConfig(t)
 	cfg.Partitions = 1
 	n := startNode(t, cfg)
@@ -240,7 +236,7 @@ func TestTenThousandLiveQueries(t *testing.T) {
 		for shape, target := range map[string]func(i int64) (key string, plus int64){
 			"one query": func(int64) (string, int64) { return "", 0 },
 			"one actor": func(i int64) (string, int64) { return "", -i },
-			"many":      func(i int64) (string, int64) { return fmt.Sprint(i % actorCount), 0 },
+			"many":      func(i int64) (string, int64) { return fmt.Sprint(i), 0 },
 			"slow":      func(i int64) (string, int64) { return "", 2000 + i%slowFollowers },
 		} {
 			ctx := within(t, 3*patience)

@@ -1,8 +1,10 @@
 package client
 
 import (
+	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -71,4 +73,26 @@ func TestClientsCannotSendForActors(t *testing.T) {
 	if n := w.nodes[0].received.Load(); n > 0 {
 		t.Errorf("%d calls reached the node", n)
 	}
+}
+
+// slowNode answers no call in time. It reports their timeouts.
+type slowNode chan time.Duration
+
+func (slowNode) Route() *messages.Route { return &messages.Route{PartitionCount: 1} }
+
+func (n slowNode) Submit(call *messages.Call, _ func(*messages.Reply)) {
+	n <- time.Duration(call.GetTimeoutMs()) * time.Millisecond
+}
+
+func TestAttemptsWaitLongerForASlowNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := make(slowNode, 1)
+		c := InProcess(n, WithTimeout(time.Hour))
+		defer c.Close()
+		c.Go(&messages.Call{Kind: "counter", Key: "a", Method: "Add"}, func(*messages.Reply) {})
+		want := []time.Duration{5 * time.Second, 10 * time.Second, 20 * time.Second, 20 * time.Second}
+		if got := []time.Duration{<-n, <-n, <-n, <-n}; !slices.Equal(got, want) {
+			t.Errorf("the attempts have the timeouts %v, want %v", got, want)
+		}
+	})
 }

@@ -14,6 +14,8 @@ const (
 	// attemptTimeout limits one attempt. After that, the client sends the call again under the
 	// same request ID. The nodes' own limit is lower.
 	attemptTimeout = 5 * time.Second
+	// attemptTimeoutMax is that limit for an old call; see attemptLimit.
+	attemptTimeoutMax = 20 * time.Second
 	// attemptGrace is how much longer than the node the client waits for an attempt.
 	attemptGrace = time.Second
 	// renewalsMax limits the sessions that one call may open. Each session is new to the
@@ -105,7 +107,7 @@ func (c *Client) dispatch(op *operation) {
 	}
 	timeout := time.Duration(op.deadline - now)
 	if op.call.GetQuestion().GetWatch() == nil { // a watch is a long poll
-		timeout = min(timeout, protocol.LiveWait(op.call)+attemptTimeout)
+		timeout = min(timeout, protocol.LiveWait(op.call)+op.attemptLimit())
 	}
 	op.call.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
 	op.call.Elsewhere = !c.opts.failFast && c.hasAlternative(p)
@@ -115,6 +117,15 @@ func (c *Client) dispatch(op *operation) {
 		op.avoid = p
 		c.park(op, now+int64(backoffMin))
 	}
+}
+
+// attemptLimit grows with the call's age. With a fixed limit, a node whose queue takes longer would only answer attempts that
+// have ended, and their repetitions would keep the queue full.
+func (op *operation) attemptLimit() time.Duration {
+	if op.attempts == 0 {
+		return attemptTimeout
+	}
+	return min(attemptTimeout+time.Since(op.created).Truncate(attemptTimeout), attemptTimeoutMax)
 }
 
 // place finds the call's partition and gives the call a request ID. It returns false

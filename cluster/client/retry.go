@@ -107,6 +107,7 @@ func (c *Client) sweepLoop() {
 		case <-timer.C:
 		case <-c.wake:
 		}
+		began := time.Now()
 		c.sweep()
 		quiet++
 		// newOperation counts the call and then reads idle; this sets idle and then reads
@@ -118,7 +119,8 @@ func (c *Client) sweepLoop() {
 		}
 		switch {
 		case quiet <= idleAfter:
-			timer.Reset(sweepInterval)
+			// A sweep visits every call while replies wait for its lock, so it gets at most a fifth of the time.
+			timer.Reset(min(max(4*time.Since(began), sweepInterval), idleInterval))
 		case c.hasRemotePeer():
 			timer.Reset(idleInterval)
 		}

@@ -16,6 +16,8 @@ const (
 	failuresMax = 15
 	// retryFirst and retryMax bound the pause after a failed call.
 	retryFirst, retryMax = 20 * time.Millisecond, time.Second
+	// timeoutGrowthMax limits the timeout of a call, in multiples of Config.Timeout.
+	timeoutGrowthMax = 4
 	// linger is how long a variant without subscribers keeps its value. A Go client leaves with each
 	// value, and is back after one round trip.
 	linger = time.Second
@@ -64,9 +66,16 @@ func (lq *liveQuery) read(vr *variant) {
 func (lq *liveQuery) newCall(vr *variant, from protocol.LiveCursor, wait time.Duration) *messages.Call {
 	call := lq.key.call(vr.caller)
 	from.Prepare(call, wait)
-	call.TimeoutMs = uint32((lq.engine.Timeout + protocol.LiveWait(call)).Milliseconds())
+	call.TimeoutMs = uint32((lq.timeoutOf(vr) + protocol.LiveWait(call)).Milliseconds())
 	call.Elsewhere = true // Go clients must learn early that this node finds no master
 	return call
+}
+
+// timeoutOf grows with a variant's failures. With a fixed timeout, a master whose queue takes longer would only answer calls that
+// have ended, and their repetitions would keep the queue full.
+func (lq *liveQuery) timeoutOf(vr *variant) time.Duration {
+	longest := timeoutGrowthMax * lq.engine.Timeout
+	return max(backoff.Delay(lq.engine.Timeout, longest, vr.failures), min(vr.clientTimeout, longest))
 }
 
 func (lq *liveQuery) submit(vr *variant, call *messages.Call, done func(*variant, *messages.Call, *messages.Reply)) {

@@ -63,7 +63,7 @@ type Config struct {
 	// BytesMax limits the memory of all live queries. A live query outlives its subscribers until its long poll
 	// ends, so the limit of subscribers does not bound them.
 	BytesMax int
-	// Timeout limits one call, besides the Wait of a long poll.
+	// Timeout limits one call, besides the Wait of a long poll. Repeated calls get more time.
 	Timeout, Wait time.Duration
 	Metrics       *Metrics
 }

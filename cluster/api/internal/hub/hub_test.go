@@ -249,6 +249,31 @@ func TestVariantRetriesThenGivesUp(t *testing.T) {
 	})
 }
 
+func TestReadsWaitLongerForASlowMaster(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		b.subscribe("ann")
+		for _, want := range []uint32{1000, 2000, 4000, 4000} {
+			read := b.one("read ann")
+			if read.GetTimeoutMs() != want {
+				t.Errorf("a read has %d ms, want %d", read.GetTimeoutMs(), want)
+			}
+			read.answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
+			time.Sleep(retryMax)
+		}
+	})
+	for ofClient, want := range map[uint32]uint32{600: 1000, 3500: 3000, 60_000: 4000} {
+		run(t, func(t *testing.T, b *bench) {
+			call := callOf("ann")
+			call.TimeoutMs = ofClient
+			call.Follow = &messages.Follow{WaitMs: 500, Digest: protocol.EmptyDigest}
+			b.LongPoll(call, func(*messages.Reply) {})
+			if got := b.one("read ann").GetTimeoutMs(); got != want {
+				t.Errorf("the read for a client with %d ms has %d, want %d", ofClient, got, want)
+			}
+		})
+	}
+}
+
 func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
 		ann, longPoll := b.started("ann")

@@ -22,6 +22,7 @@ func (h *Hub) LongPoll(call *messages.Call, done func(*messages.Reply)) (cancel 
 		p.subscriber.seen = p.digest
 	}
 	_, err := h.join(call, &p.subscriber, func(vr *variant, sub *Subscriber) {
+		vr.clientTimeout = time.Duration(call.GetTimeoutMs())*time.Millisecond - wait
 		if sub.seen != nil && vr.continues(sub.seen, minIndex) {
 			vr.attach(sub)
 		} else {

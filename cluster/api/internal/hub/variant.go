@@ -31,6 +31,8 @@ type variant struct {
 	// failures counts the temporary errors in a row, and failure is the last of them.
 	failures int
 	failure  *messages.Reply
+	// clientTimeout is that of the newest long poll of a client, without its wait. Such a client counts its failures itself.
+	clientTimeout time.Duration
 	// timer ends a pause if paused is set. Otherwise it retires a variant without subscribers.
 	timer           *time.Timer
 	paused, removed bool
