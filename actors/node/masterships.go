@@ -39,7 +39,7 @@ func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 	if m.Term < now.term || (m.Term == now.term && m.Node == now.node) {
 		return false
 	}
-	r.shared.change(func() { *now = mastership{node: m.Node, term: m.Term} })
+	r.shared.change(func() { *now = mastership{m.Node, m.Term} })
 	r.routeChanged = true
 	r.coordinators.send(ctx, m.Partition, m)
 	if m.Partition == ring.SystemPartition {
@@ -66,21 +66,10 @@ func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 		r.purges.Heard(from.GetAddress(), m.GetPurges())
 	}
 	for _, a := range m.GetMasters() {
-		r.takeAnnouncement(ctx, from.GetAddress(), a)
-	}
-}
-
-// takeAnnouncement handles one mastership of another node.
-func (r *root) takeAnnouncement(ctx actor.Context, node string, a *messages.Mastership) {
-	p := a.GetPartition()
-	known := r.masterOf(p)
-	switch {
-	case a.GetTerm() > known.term || (a.GetTerm() == known.term && known.node == ""):
-		r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: node, Term: a.GetTerm()})
-	case a.GetTerm() == known.term && known.node == node && !known.confirmed:
-		// A slave knows its master before the master serves, so the coordinator may be backing off from refusals.
-		r.shared.change(func() { r.masters[p].confirmed = true })
-		r.coordinators.send(ctx, p, &call.MasterChanged{Partition: p, Node: node, Term: a.GetTerm()})
+		known := r.masterOf(a.GetPartition())
+		if a.GetTerm() > known.term || (a.GetTerm() == known.term && known.node == "") {
+			r.learnMaster(ctx, &call.MasterChanged{Partition: a.GetPartition(), Node: from.GetAddress(), Term: a.GetTerm()})
+		}
 	}
 }
 

@@ -31,8 +31,6 @@ type view struct {
 type mastership struct {
 	node string
 	term uint64
-	// confirmed is set once the master has announced what this node already knew.
-	confirmed bool
 }
 
 func newView(nodeID string) *view {

@@ -19,6 +19,7 @@ import (
 // Request handles a call or a question.
 func (m *Master) Request(req *call.Request) {
 	switch {
+	case m.queueEarly(req):
 	case !m.serves(req):
 	case readsForSubscription(req):
 		m.eventReads.waiting = append(m.eventReads.waiting, req)
@@ -50,7 +51,7 @@ func (m *Master) serves(req *call.Request) bool {
 	return true
 }
 
-// noteBlocked records why the master rejects a request.
+// noteBlocked records why the master does not take a request.
 func (m *Master) noteBlocked() {
 	switch {
 	case m.mode.Is(shared.BlockLoading):

@@ -308,10 +308,7 @@ func (bs *backups) drop() {
 	for _, message := range waiting {
 		// The results of turns belong to the dropped speculation, and are ignored.
 		if req, ok := message.(*call.Request); ok {
-			reply := bs.ledger.notMaster()
-			reply.Partition = bs.env.PartitionOf(req)
-			reply.Term = bs.ledger.term
-			req.Answer(reply)
+			bs.ledger.redirectUncounted(req)
 		}
 	}
 }

@@ -83,11 +83,15 @@ func TestEndOfTermDropsSpeculation(t *testing.T) {
 		t.Errorf("got %v and %v", proposed, unproposed)
 	}
 	f.elect()
-	if got := f.call(getOf("x")); got.GetCode() != messages.Code_CODE_NOT_MASTER {
-		t.Errorf("before the first commit of its term, a master answers %v", got)
+	early := f.call(getOf("x"))
+	if early.Reply != nil {
+		t.Errorf("before the first commit of its term, a master answers %v", early)
 	}
 	f.log.holdEntries = false
 	f.passes()
+	if early.value() != 1 {
+		t.Errorf("after that commit, it answers %v, want 1", early)
+	}
 	// The first entry is committed, but not in the rows.
 	retry := f.call(command("x", "Add", 1, 1))
 	if next := f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() ||

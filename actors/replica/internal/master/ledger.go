@@ -239,3 +239,11 @@ func (l *ledger) notMaster() *messages.Reply {
 
 // redirect answers a request with notMaster.
 func (l *ledger) redirect(req *call.Request) { l.answer(req, l.notMaster()) }
+
+// redirectUncounted is redirect for a request that is not pending yet.
+func (l *ledger) redirectUncounted(req *call.Request) {
+	reply := l.notMaster()
+	reply.Partition = l.env.PartitionOf(req)
+	reply.Term = l.term
+	req.Answer(reply)
+}

@@ -27,6 +27,9 @@ func (m *Master) load() {
 	}
 	m.env.At("replica.becomeMaster")
 	m.mode.Set(shared.BlockLoading, false)
+	if len(m.early.queue) > 0 {
+		m.env.Wake() // Work admits them, because the caller may be in the middle of applying entries
+	}
 	m.clock.Load()
 	m.mode.Set(shared.BlockRestoring, m.state.WaitsForRestore() != "")
 	if m.mode.Is(shared.BlockRestoring) {

@@ -58,6 +58,7 @@ type Master struct {
 	gates       gates
 	contention  contention
 	topicLags   topicLags
+	early       earlyRequests
 	sweeper     shared.Sweeper
 	// limiter is nil except in partition 0.
 	limiter *limiter
@@ -88,6 +89,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	}
 	m.gates = gates{env: env, ledger: &m.ledger}
 	m.contention = contention{env: env}
+	m.early.until = env.Cfg.Steady() + earlyTicks*int64(env.Cfg.Limits.Tick)
 	m.liveQueries = live.New(env, state, m)
 	if env.Group.First() == ring.SystemPartition {
 		m.limiter = newLimiter(m)
@@ -118,6 +120,7 @@ type Result interface{ Deliver() }
 
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
+	m.admitEarly()
 	m.transactions.advance()
 	m.asks.advance()
 	m.passReceipts()
@@ -130,6 +133,7 @@ func (m *Master) Work() {
 
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.
 func (m *Master) Tick() {
+	m.expireEarly()
 	m.sweeper.Run(m.env, m.sweep)
 	m.contention.ticked()
 	m.reads.ticked()

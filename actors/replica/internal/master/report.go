@@ -126,7 +126,7 @@ func (m *Master) Idle() bool {
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false
-	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed)+len(m.eventReads.waiting) > 0:
+	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed)+len(m.eventReads.waiting)+len(m.early.queue) > 0:
 		return false
 	}
 	return m.firing.queue.IdleFor(idleWindow, m.clock.Peek) && m.outbox.Idle()

@@ -101,6 +101,7 @@ func (m *Master) speculate() {
 func (m *Master) reset() {
 	m.ignoreResults()
 	m.liveQueries.Redirect(m.ledger.masterElsewhere())
+	m.redirectEarly()
 	m.backups.drop()
 	m.active.dropAll()
 	m.transactions.drop()
