@@ -318,7 +318,7 @@ func (c *coordinator) sendQueued() {
 		return
 	}
 	if c.probe != 0 {
-		return
+		return // a silent node leaves the outcome of a probe unknown, so only one request takes that risk
 	}
 	node := c.route.nextProbe(c.tick)
 	switch {

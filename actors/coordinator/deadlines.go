@@ -54,8 +54,8 @@ func (c *coordinator) checkProbe() {
 	}
 }
 
-// followProbe sends the requests that unlock actors after a probe to the believed master. A new master refuses requests until
-// it has loaded, and the probe may then wait there for a locked actor.
+// followProbe sends the requests that unlock actors after a probe to the believed master. A master refuses requests during a
+// split or a long load, and the probe may then wait there for a locked actor.
 func (c *coordinator) followProbe() {
 	node := c.route.believed
 	if c.probe == 0 || c.inFlight.remote[c.probe].Trail.Node != node {

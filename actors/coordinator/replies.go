@@ -85,9 +85,13 @@ func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
 	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
-		if c.route.confirmMaster(r.Trail.Node, reply.GetMasterNode(), reply.GetTerm()) {
-			c.reportTarget()
+	default:
+		if reply.GetMasterNode() == "" {
+			return // a master names itself in its errors; this one may come from a node that only relays
 		}
+	}
+	if c.route.confirmMaster(r.Trail.Node, reply.GetMasterNode(), reply.GetTerm()) {
+		c.reportTarget()
 	}
 }
 
@@ -116,6 +120,7 @@ func (c *coordinator) retryOrFail(r *call.Request, reply *messages.Reply) {
 		c.renumber(r, reply)
 		return
 	case messages.Code_CODE_OVERLOADED:
+		c.confirmMaster(r, reply)
 		if !r.Trail.Unsure {
 			r.Finish(reply)
 			return
