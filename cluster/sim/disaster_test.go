@@ -30,6 +30,7 @@ const (
 	taskIDsAreUnique  = "no two tasks have the same ID"
 	probeSplitListed  = "a recovery listed a split transaction"
 	probeOrderLost    = "a disaster lost acknowledged work"
+	probeEndedEarly   = "a disaster left no replica of a partition"
 )
 
 // disasterType is one way in which a history goes back.
@@ -113,6 +114,9 @@ func (d *disaster) run(strike func(*disaster)) {
 	d.pause()
 	strike(d)
 	if d.partitionLost {
+		// The later checks need every partition. The operator would now restore the archive into a new cluster.
+		w.journal.Probe(probeEndedEarly)
+		d.require(oldHistoryKept, d.chains.checkAbandoned())
 		return
 	}
 	w.settler.awaitPlacement()
@@ -350,6 +354,24 @@ func (d *disaster) eventually(guarantee string, check func() error) {
 	d.require(guarantee, err)
 }
 
+// Half of the runs with skewed disks may end early, and earlyEndsSlack more for chance.
+const earlyEndsSlack = 4
+
+// runInFull runs a seed, and adds its probes to a sum. Another seed replaces one that ends early, so the later checks always run.
+func (dt disasterType) runInFull(t *testing.T, seed uint64, probes map[string]int, earlyEndsMax int) {
+	for ; ; seed += 1 << 32 {
+		cfg, body := dt.stage(seed)
+		result := Test(t, cfg, body)
+		addUp(probes, result.Probes)
+		if result.Probes[probeEndedEarly] == 0 || testFlags.Seed != 0 {
+			return
+		}
+		if probes[probeEndedEarly] > earlyEndsMax {
+			t.Fatalf("%d runs have lost a partition and ended early, want at most %d", probes[probeEndedEarly], earlyEndsMax)
+		}
+	}
+}
+
 func TestDisasters(t *testing.T) {
 	testkit.Slow(t)
 	for _, dt := range disasterTypes {
@@ -358,11 +380,11 @@ func TestDisasters(t *testing.T) {
 			for _, seed := range seeds(t, 4) {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 					ran++ // a resumed run skips seeds
-					cfg, body := dt.stage(seed)
-					addUp(probes, Test(t, cfg, body).Probes)
+					dt.runInFull(t, seed, probes, earlyEndsSlack+ran)
 				})
 			}
 			t.Logf("%d runs lost acknowledged work; %d split transactions were listed", probes[probeOrderLost], probes[probeSplitListed])
+			t.Logf("%d further runs ended early", probes[probeEndedEarly])
 			if dt.name == someGroupsRecovered.name && ran >= 4 && probes[probeSplitListed] == 0 {
 				t.Error("no recovery split a transaction")
 			}
