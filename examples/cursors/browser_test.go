@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -104,20 +103,12 @@ func controls(t *testing.T, n *testnodes.Cluster, accessFile, token, backendURL 
 			t.Error(err)
 		}
 		for _, url := range n.URLs { // each node notices the change at its own time
-			for !refuses(r.Context(), url, text) && sched.Sleep(r.Context(), 50*time.Millisecond) == nil {
+			for testnodes.Status(r.Context(), url+"/v1/actors/board/plan/Who", text) != http.StatusUnauthorized {
+				if sched.Sleep(r.Context(), 50*time.Millisecond) != nil {
+					return
+				}
 			}
 		}
 	})
 	return mux
-}
-
-// refuses reports whether a node calls a ticket invalid.
-func refuses(ctx context.Context, nodeURL, text string) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/v1/actors/board/plan/Who", http.NoBody)
-	if err != nil {
-		return false
-	}
-	request.Header.Set("Authorization", "Bearer "+text)
-	response, err := http.DefaultClient.Do(request)
-	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusUnauthorized
 }

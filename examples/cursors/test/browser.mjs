@@ -4,7 +4,7 @@ import { control, inspect, launch, pageURL, patience, step, until } from "../../
 import { openPlainTab } from "./background.mjs";
 
 /** @typedef {Awaited<ReturnType<typeof signIn>>} User */
-/** @typedef {{closed: boolean, error: string, received: any[]}} Socket */
+/** @typedef {{closed: boolean, error: string, sent: any[], received: any[]}} Socket */
 
 /** Opens a page, and records its sockets. @param {string} name */
 async function signIn(name, url = pageURL) {
@@ -16,8 +16,9 @@ async function signIn(name, url = pageURL) {
   const sockets = [];
   page.on("websocket", (ws) => {
     /** @type {Socket} */
-    const socket = { closed: false, error: "", received: [] };
+    const socket = { closed: false, error: "", sent: [], received: [] };
     sockets.push(socket);
+    ws.on("framesent", ({ payload }) => socket.sent.push(JSON.parse(String(payload))));
     ws.on("framereceived", ({ payload }) => socket.received.push(JSON.parse(String(payload))));
     ws.on("socketerror", (error) => Object.assign(socket, { error, closed: true }));
     ws.on("close", () => (socket.closed = true));
@@ -55,6 +56,23 @@ async function pins(from, to, text, x = 0, y = 0) {
   await from.page.keyboard.press("Enter");
   await to.page.locator("#notes li", { hasText: text }).waitFor();
   await to.page.locator("#news", { hasText: `${from.name} pinned “${text}”` }).waitFor();
+}
+
+/**
+ * Checks that a revoked user has left once, and once more for each join at a node that did not know yet.
+ * @param {User} user @param {number} departures
+ */
+function checkRevocation({ sockets }, departures) {
+  const admitted = sockets.filter((socket) => received([socket], "hello").length);
+  const first = admitted.findIndex((socket) => received([socket], "close").some(({ error }) => error.code === "unauthenticated"));
+  const nodes = admitted.slice(first).map((socket) => received([socket], "hello")[0].node);
+  assert.deepEqual(nodes, [...new Set(nodes)], "a node has admitted a user whom it had cut off");
+  const joins = admitted.slice(first + 1).filter(({ sent }) => sent.some(({ type, resume }) => type === "join" && !resume));
+  // A join that was cut off before its answer may or may not have run.
+  const answered = joins.filter((socket) => received([socket], "joined").length);
+  const counts = `${departures} departures after ${joins.length} further joins, of which ${answered.length} were answered`;
+  console.log(counts);
+  assert(departures >= 1 + answered.length && departures <= 1 + joins.length, counts);
 }
 
 /** @type {Error[]} */
@@ -142,8 +160,8 @@ try {
     await lists(bob, "ann bob dave");
     const departures = received(ann.sockets, "event").filter(({ name }) => name === "board.Left");
     const users = departures.map(({ data }) => data.user);
-    // A revoked user can join again at each node that has not read the access file yet.
-    assert.match(users.join(" "), /^(eve ){1,3}cleo$/);
+    assert.deepEqual(users, [...Array(users.length - 1).fill("eve"), "cleo"]);
+    checkRevocation(eve, users.length - 1);
     for (const { name, sockets } of [ann, bob]) {
       await until(`${name} has one socket`, () => sockets.filter(({ closed }) => !closed).length === 1);
     }

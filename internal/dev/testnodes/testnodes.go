@@ -141,12 +141,21 @@ func (c *Cluster) RunScript(args ...string) {
 }
 
 // Answers reports whether a GET succeeds.
-func Answers(ctx context.Context, url string) bool {
+func Answers(ctx context.Context, url string) bool { return Status(ctx, url, "") == http.StatusOK }
+
+// Status returns the status of a GET with an optional token, or 0 if there is no response.
+func Status(ctx context.Context, url, token string) int {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return false
+		return 0
 	}
 	request.Close = true
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
 	response, err := http.DefaultClient.Do(request)
-	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+	if err != nil || response.Body.Close() != nil {
+		return 0
+	}
+	return response.StatusCode
 }
