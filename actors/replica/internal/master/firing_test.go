@@ -138,22 +138,27 @@ func TestEndOfATimerFiresTheNextUnlessTheMasterIsBlocked(t *testing.T) {
 
 func TestTimerThatIsReplacedAtTheSameTimeRunsItsNewCommand(t *testing.T) {
 	var due time.Time
-	p := newProbe(t, actors.On(actors.NewCommand[probeText, probeText]("probe", "Arm"),
+	arm := actors.NewCommand[probeText, probeText]("probe", "Arm")
+	p := newProbe(t, actors.On(arm,
 		func(tx *actors.Tx[probeText], m probeText) (probeText, error) {
-			probeDo.Schedule(tx, m, actors.Named("t"), actors.At(due))
+			command := probeDo
+			if m.GetValue() == "old" {
+				command = arm
+			}
+			command.Schedule(tx, m, actors.Named("t"), actors.At(due))
 			return m, nil
 		}))
 	due = time.Unix(0, p.now).Add(p.env.Cfg.Limits.Tick)
 	p.run(p.script("old").method("Arm"))
 	_, finish := p.occupy(p.query())
 	p.run(p.script("new").method("Arm"))
-	p.ticks(1)
+	p.ticks(3)
+	p.want("queued turns", len(p.activation().queue), 2)
 	finish()
-	p.ticks(2)
 	p.want("runs", p.ran, "[new]")
 }
 
-func TestTimersBeyondTheQuotaWaitForSlots(t *testing.T) {
+func TestTimersBeyondTheWindowWaitForSlots(t *testing.T) {
 	p := newProbe(t)
 	count := p.env.Throttle.Window() + 10
 	for i := range count {
@@ -161,10 +166,7 @@ func TestTimersBeyondTheQuotaWaitForSlots(t *testing.T) {
 	}
 	p.passes()
 	p.log.holdEntries, p.ran = true, nil
-	p.ticks(1)
-	p.firing.ticked(p.now)
-	p.firing.fireReady()
-	p.passes()
+	p.ticks(2)
 	p.want("timers with a slot", len(p.ran), p.env.Throttle.Window())
 	p.release()
 	p.ticks(1)
@@ -237,8 +239,27 @@ func TestExpiredActorIsDeletedBeforeALateCommandOfItsBatch(t *testing.T) {
 	p.deploy(actors.ExpireAfter(2 * time.Minute)) // so the first firing only moves the timer
 	_, finish := p.occupy(p.query())
 	p.now += int64(time.Hour)
-	p.ticks(1)
+	p.ticks(2)
 	got := p.run(p.script("b"))
+	p.want("queued turns", len(p.activation().queue), 2)
 	finish()
 	p.want("reply", got, "b")
+}
+
+func TestTimerWaitsWhileOtherWorkHasAllSlots(t *testing.T) {
+	p := newProbe(t)
+	p.ticks(1) // a master's first tick only loads timers
+	p.run(p.script("timer:a"))
+	var taken []shared.Slot
+	for slot, ok := p.firing.quota.Take(); ok; slot, ok = p.firing.quota.Take() {
+		taken = append(taken, slot)
+	}
+	p.now += int64(time.Second)
+	p.StartWork()
+	p.want("without a slot", p.run(p.query()), "OK")
+	for _, slot := range taken {
+		p.firing.quota.Release(slot)
+	}
+	p.ticks(1)
+	p.want("with one", p.run(p.query()), "a")
 }
