@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -20,7 +21,17 @@ func newSystem(nodeID string, logger *slog.Logger) *actor.ActorSystem {
 		actor.WithDeadLetterThrottleInterval(time.Millisecond),
 	)
 	system.ProcessRegistry.Address = nodeID
+	shrinkRegistry(system.ProcessRegistry.LocalPIDs)
 	return system
+}
+
+// shrinkRegistry keeps one of the registry's 1,024 buckets, which has 32 locks. Only the engine's actors have PIDs, and each
+// garbage collection would visit the 32,000 maps of the other buckets.
+func shrinkRegistry(r *actor.SliceMap) {
+	for _, bucket := range r.LocalPIDs[1:] {
+		bucket.IterCb(r.LocalPIDs[0].Set)
+	}
+	r.LocalPIDs = slices.Clone(r.LocalPIDs[:1])
 }
 
 // atLeast drops records below a level: what protoactor logs at Info matters only to its
