@@ -6,11 +6,13 @@ import (
 	"net"
 	"strings"
 	"syscall"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // listen opens a port of the node.
 func listen(p port) (net.Listener, error) {
-	opened, err := net.Listen("tcp", p.address)
+	opened, err := sched.Listen(p.address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("%s (%s) %s: address in use by another process; stop it, or choose another address with %s: %w",
 			p.field, p.flag, p.address, p.flag, err)

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
-	"sync"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/client"
@@ -16,10 +15,10 @@ import (
 type Node struct {
 	*parts
 	// prepared lets the node prepare its stop once, and drainErr is the result.
-	prepared sync.Once
+	prepared once
 	drainErr error
 	// stopped lets the node stop once, and stopErr is the result.
-	stopped sync.Once
+	stopped once
 	stopErr error
 	// fatal receives the failure that stopped the node.
 	fatal chan error

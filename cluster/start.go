@@ -58,7 +58,7 @@ func startOnce(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) 
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{parts: newParts(cfg), fatal: make(chan error, 1)}
+	n := &Node{parts: newParts(cfg), prepared: newOnce(), stopped: newOnce(), fatal: make(chan error, 1)}
 	if err := n.open(ctx, disk); err != nil {
 		return n.abortStart(err)
 	}

@@ -20,6 +20,22 @@ const (
 	engineTimeout = 5 * time.Second
 )
 
+// once is a sync.Once whose later callers wait for a channel. A mutex would stop the clock of a test in virtual time.
+type once chan struct{}
+
+func newOnce() once {
+	o := make(once, 1)
+	o <- struct{}{}
+	return o
+}
+
+func (o once) do(f func()) {
+	if _, first := <-o; first {
+		defer close(o)
+		f()
+	}
+}
+
 // Drain transfers every mastership to other nodes. Calls then need not wait for elections
 // when this node stops; they are served during the transfer. Drain returns an error if
 // masterships are left when DrainTimeout or the context ends.
@@ -56,7 +72,7 @@ func (n *Node) Stop(ctx context.Context) error { return n.stop(ctx, true) }
 func (n *Node) PrepareStop(ctx context.Context) { n.prepareStop(ctx, true) }
 
 func (n *Node) prepareStop(ctx context.Context, others bool) {
-	n.prepared.Do(func() {
+	n.prepared.do(func() {
 		if n.failure.get() != nil {
 			return
 		}
@@ -77,7 +93,7 @@ func (n *Node) prepareStop(ctx context.Context, others bool) {
 // masterships or results of tasks, or to report this node as failed.
 func (n *Node) stop(ctx context.Context, others bool) error {
 	n.prepareStop(ctx, others) // outside of stopped, so that Kill can interrupt it
-	n.stopped.Do(func() {
+	n.stopped.do(func() {
 		n.stopErr = errors.Join(n.drainErr, n.leave(ctx, others), n.close(false))
 		n.logger.Info("node stopped")
 		n.closeLog()
@@ -88,7 +104,7 @@ func (n *Node) stop(ctx context.Context, others bool) error {
 // Kill stops the node immediately, as if its process had died: it transfers no masterships,
 // other members are not told, and writes that are not on disk yet are lost.
 func (n *Node) Kill() error {
-	n.stopped.Do(func() {
+	n.stopped.do(func() {
 		n.faults.EndPause()
 		n.failure.record(errors.New("the node was killed")) // later failures are expected
 		if n.store != nil {

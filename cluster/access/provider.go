@@ -20,6 +20,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -190,7 +191,7 @@ func (p *provider) fetch() (*keySet, error) {
 		return nil, err
 	}
 	client := &http.Client{Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true,
+		Proxy: http.ProxyFromEnvironment, DialContext: sched.Dial, DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	}}
 	found, err := oidc.NewProvider(oidc.ClientContext(ctx, client), p.issuer)

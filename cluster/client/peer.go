@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -150,9 +151,9 @@ func (p *peer) dial() (*link, error) {
 	if current := p.client.opts.tls; current != nil {
 		c := current().Clone()
 		c.NextProtos = []string{"http/1.1"} // HTTP/2 has no upgrade
-		conn, err = (&tls.Dialer{NetDialer: dialer, Config: c}).DialContext(ctx, "tcp", p.address)
+		conn, err = sched.DialWith(ctx, &tls.Dialer{NetDialer: dialer, Config: c}, "tcp", p.address)
 	} else {
-		conn, err = dialer.DialContext(ctx, "tcp", p.address)
+		conn, err = sched.DialWith(ctx, dialer, "tcp", p.address)
 	}
 	if err != nil {
 		return nil, err

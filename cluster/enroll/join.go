@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -193,7 +194,7 @@ func rootWith(text []byte, hash string) *x509.Certificate {
 
 // exchange sends one request to the token's node.
 func exchange(ctx context.Context, t *Token, method string, body []byte, trust *tls.Config, into any) error {
-	once := &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}}
+	once := &http.Client{Transport: &http.Transport{DialContext: sched.Dial, TLSClientConfig: trust, DisableKeepAlives: true}}
 	_, text, err := nodehttp.Client{Do: once.Do, Secure: true, BytesMax: responseMax}.Read(ctx, nodehttp.Request{
 		Method: method, Address: t.Address, Path: JoinPath, Header: map[string]string{"Content-Type": "application/json"}, Body: body,
 	})

@@ -76,8 +76,8 @@ func (g *Gossip) Leave(timeout time.Duration) error {
 	if err := g.announce(true, timeout/2); err != nil {
 		return err
 	}
-	g.life.Lock()
-	defer g.life.Unlock()
+	g.life <- struct{}{}
+	defer func() { <-g.life }()
 	if g.closed || g.left {
 		return nil
 	}

@@ -41,8 +41,8 @@ type Gossip struct {
 	// rejoin has capacity for one signal: look for missing members now.
 	rejoin chan struct{}
 
-	// life guards the order of UpdateMeta, Leave and Close.
-	life         sync.Mutex
+	// life guards the order of UpdateMeta, Leave and Close. They wait for time, so a mutex would stop a virtual clock.
+	life         chan struct{}
 	left, closed bool
 
 	// introduced is closed when a member has admitted this node, or none was reachable.
@@ -83,7 +83,7 @@ func Start(config Config) (*Gossip, error) {
 func newGossip(config Config) *Gossip {
 	g := &Gossip{
 		config: config, mailbox: newMailbox(), goodbyes: newGoodbyes(config.MembersMax),
-		rejoin: make(chan struct{}, 1), introduced: make(chan struct{}), join: config.Join,
+		life: make(chan struct{}, 1), rejoin: make(chan struct{}, 1), introduced: make(chan struct{}), join: config.Join,
 		problems: make(map[string]error), resolved: make(map[string]bool),
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
@@ -105,7 +105,7 @@ func (g *Gossip) open() error {
 		return err
 	}
 	g.streams = &streams{
-		NetTransport: inner, keyring: g.keyring, clusterID: g.config.ClusterID,
+		sockets: inner, keyring: g.keyring, clusterID: g.config.ClusterID,
 		instance: make([]byte, instanceSize), timeout: g.config.StreamTimeout, refused: g.onRefused,
 		self: g.record, rivalOf: g.rivalOf, checkRival: g.checkRival, intercept: g.config.Intercept,
 	}
@@ -119,7 +119,7 @@ func (g *Gossip) open() error {
 }
 
 func (g *Gossip) create(logger *log.Logger) error {
-	host, port, err := advertised(g.config.Advertise, g.streams.NetTransport)
+	host, port, err := advertised(g.config.Advertise, g.streams.sockets)
 	if err != nil {
 		return err
 	}
@@ -200,8 +200,8 @@ func (g *Gossip) Health() int { return g.list.GetHealthScore() }
 func (g *Gossip) UpdateMeta() error { return g.announce(false, time.Second) }
 
 func (g *Gossip) announce(leaving bool, timeout time.Duration) error {
-	g.life.Lock()
-	defer g.life.Unlock()
+	g.life <- struct{}{}
+	defer func() { <-g.life }()
 	if g.closed || g.left {
 		return nil
 	}
@@ -232,8 +232,8 @@ func (g *Gossip) announce(leaving bool, timeout time.Duration) error {
 // Close ends gossip immediately; the others will report a failure unless the node left.
 // There is no event afterwards.
 func (g *Gossip) Close() error {
-	g.life.Lock()
-	defer g.life.Unlock()
+	g.life <- struct{}{}
+	defer func() { <-g.life }()
 	if g.closed {
 		return nil
 	}

@@ -8,15 +8,33 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // pickTries limits the attempts to find a port that is free for both TCP and UDP.
 const pickTries = 10
 
+// sockets is a memberlist.NetTransport, or its replacement in virtual time.
+type sockets interface {
+	FinalAdvertiseAddr(ip string, port int) (net.IP, int, error)
+	GetAutoBindPort() int
+	WriteToAddress(packet []byte, a memberlist.Address) (time.Time, error)
+	PacketCh() <-chan *memberlist.Packet
+	StreamCh() <-chan net.Conn
+	Shutdown() error
+}
+
 // listen opens TCP and UDP on one port.
-func listen(bind string, logger *log.Logger) (*memberlist.NetTransport, error) {
+func listen(bind string, logger *log.Logger) (sockets, error) {
+	if virtual := sched.VirtualNetwork(); virtual != nil {
+		opened, err := virtual.ListenGossip(bind)
+		s, _ := opened.(sockets)
+		return s, err
+	}
 	host, portText, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, fmt.Errorf("%w on %q: it is not host:port; set --gossip-listen: %w", ErrListen, bind, err)
@@ -52,7 +70,7 @@ func listen(bind string, logger *log.Logger) (*memberlist.NetTransport, error) {
 }
 
 // advertised returns the address to announce to the others.
-func advertised(advertise string, t *memberlist.NetTransport) (host string, port int, err error) {
+func advertised(advertise string, t sockets) (host string, port int, err error) {
 	if advertise == "" {
 		ip, port, err := t.FinalAdvertiseAddr("", 0)
 		if err == nil && ip.IsUnspecified() {

@@ -34,7 +34,7 @@ const (
 
 // streams is memberlist's transport with our hello at the start of each stream.
 type streams struct {
-	*memberlist.NetTransport
+	sockets
 	keyring   *memberlist.Keyring
 	clusterID func() string
 	instance  []byte
@@ -76,7 +76,7 @@ func (s *streams) start() {
 func (s *streams) take() {
 	for {
 		select {
-		case conn := <-s.NetTransport.StreamCh():
+		case conn := <-s.sockets.StreamCh():
 			select {
 			case s.slots <- struct{}{}:
 				s.accepting.Go(func() {
@@ -98,7 +98,7 @@ func (s *streams) StreamCh() <-chan net.Conn { return s.out }
 // Shutdown implements memberlist.Transport.
 func (s *streams) Shutdown() error {
 	// take drains what the listener still returns.
-	err := s.NetTransport.Shutdown()
+	err := s.sockets.Shutdown()
 	s.cancel()
 	s.taking.Wait()
 	s.accepting.Wait()
@@ -137,17 +137,17 @@ func (s *streams) WriteTo(packet []byte, address string) (time.Time, error) {
 // WriteToAddress implements memberlist.NodeAwareTransport.
 func (s *streams) WriteToAddress(packet []byte, a memberlist.Address) (time.Time, error) {
 	if s.intercept == nil {
-		return s.NetTransport.WriteToAddress(packet, a)
+		return s.sockets.WriteToAddress(packet, a)
 	}
 	drop, delay := s.intercept(a.Addr)
 	switch {
 	case drop:
 	case delay == 0:
-		return s.NetTransport.WriteToAddress(packet, a)
+		return s.sockets.WriteToAddress(packet, a)
 	default:
 		packet = bytes.Clone(packet)
 		// A late packet may as well be lost, as after the node has stopped.
-		time.AfterFunc(delay, func() { _, _ = s.NetTransport.WriteToAddress(packet, a) })
+		time.AfterFunc(delay, func() { _, _ = s.sockets.WriteToAddress(packet, a) })
 	}
 	return time.Now(), nil
 }
@@ -175,7 +175,7 @@ func (s *streams) dial(address string, timeout time.Duration) (net.Conn, error) 
 			}
 		}
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := sched.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +201,7 @@ func (s *streams) requestRival(address string) *messages.Member {
 			return nil
 		}
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := sched.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil
 	}

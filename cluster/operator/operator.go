@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Operator makes backups, restores them and recovers partitions, through the nodes' ports
@@ -51,7 +52,7 @@ type addressList struct {
 func New(o Operator) *Operator {
 	transport := o.Transport
 	if transport == nil {
-		transport = &http.Transport{TLSClientConfig: o.TLS, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16}
+		transport = &http.Transport{DialContext: sched.Dial, TLSClientConfig: o.TLS, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16}
 	}
 	o.http = access.Client(transport, o.Token)
 	o.learned = &addressList{}

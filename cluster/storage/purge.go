@@ -30,8 +30,8 @@ func (s *Store) Purge(scope rows.Scope, done func()) {
 		return
 	}
 	p.running.Go(func() {
-		p.turn.Lock()
-		defer p.turn.Unlock()
+		p.turn <- struct{}{}
+		defer func() { <-p.turn }()
 		_ = sched.Sleep(p.ctx, time.Until(p.rested)) // the loop checks the context
 		for e := s.engine; p.ctx.Err() == nil && e.Err() == nil; {
 			began := time.Now()
@@ -51,12 +51,14 @@ func (s *Store) Purge(scope rows.Scope, done func()) {
 	})
 }
 
-// purges tracks the calls of Purge that have not ended. turn lets one purge run at a time; mu orders new calls and stop.
+// purges tracks the calls of Purge that have not ended. mu orders new calls and stop.
 type purges struct {
-	mu, turn sync.Mutex
-	ctx      context.Context
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
+	mu      sync.Mutex
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	// turn lets one purge run at a time. Purges sleep, so a mutex would stop a virtual clock.
+	turn chan struct{}
 	// rested is the earliest start of the next purge. turn guards it.
 	rested time.Time
 }

@@ -79,6 +79,7 @@ func Open(cfg Config) (*Store, error) {
 		s.free <- &group{batch: engine.newBatch()}
 	}
 	s.space.start(engine)
+	s.purges.turn = make(chan struct{}, 1)
 	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background()) //nolint:fatcontext // it lasts as long as the store
 	s.stopCollecting = engine.collectValues()
 	s.stopChecking = engine.check.start()

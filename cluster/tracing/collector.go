@@ -52,7 +52,7 @@ type temporaryError struct {
 
 func newCollectorClient(endpoint *url.URL, grpc bool, conn connection) *collectorClient {
 	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: conn.tls, Protocols: &http.Protocols{},
+		Proxy: http.ProxyFromEnvironment, DialContext: sched.Dial, TLSClientConfig: conn.tls, Protocols: &http.Protocols{},
 		TLSHandshakeTimeout: exportTimeout, IdleConnTimeout: 90 * time.Second,
 		// Without pings, all batches would share a connection whose peer has vanished. gRPC servers accept one in five minutes.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 6 * time.Minute},

@@ -61,7 +61,7 @@ func Start(config Config) (*Transport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("transport config: %w", err)
 	}
-	listener, err := net.Listen("tcp", config.Listen)
+	listener, err := sched.Listen(config.Listen)
 	if err != nil {
 		return nil, listenError(config.Listen, err)
 	}

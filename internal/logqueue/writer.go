@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Writer passes each write through a queue.
@@ -42,6 +44,9 @@ func Flush(stream io.Writer) {
 // CatchBrokenPipes makes a write to a standard stream without a reader fail, instead of ending the process. Ignoring the
 // signal would do that too, but child processes would inherit it.
 func CatchBrokenPipes() (stop func()) {
+	if sched.VirtualNetwork() != nil {
+		return func() {} // a signal to a channel in virtual time would end the process
+	}
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGPIPE)
 	return func() { signal.Stop(caught) }

@@ -65,7 +65,7 @@ func DialOutsideReserve(timeout time.Duration) func(ctx context.Context, network
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		dialer := net.Dialer{Deadline: time.Now().Add(timeout), Control: KeepReserve}
 		for {
-			conn, err := dialer.DialContext(ctx, network, address)
+			conn, err := sched.DialWith(ctx, &dialer, network, address)
 			// Another attempt would report only the timeout.
 			last := time.Until(dialer.Deadline) < 2*DescriptorPause
 			if !OutOfDescriptors(err) || last || sched.Sleep(ctx, DescriptorPause) != nil {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // settings are what the environment says about the store.
@@ -160,7 +162,7 @@ func (s *settings) readPartBytes() error {
 
 func (s *settings) transport() *http.Transport {
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: s.roots},
+		Proxy: http.ProxyFromEnvironment, DialContext: sched.Dial, TLSClientConfig: &tls.Config{RootCAs: s.roots},
 		MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: s.stall, DisableCompression: true,
 	}
 }

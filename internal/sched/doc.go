@@ -1,2 +1,3 @@
-// Package sched starts, pauses and limits goroutines. The engine has no goroutines and does not import it.
+// Package sched starts, pauses and limits goroutines, and keeps those in virtual time away from sockets. The engine has no
+// goroutines and does not import it.
 package sched

@@ -14,6 +14,7 @@ import (
 	"github.com/gobwas/ws/wsutil"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -41,7 +42,7 @@ type socket struct {
 
 // dial opens a socket, which ends with ctx at the latest.
 func dial(ctx context.Context, address string, currentTLS func() *tls.Config) (*socket, error) {
-	dialer, scheme := ws.Dialer{}, "ws://"
+	dialer, scheme := ws.Dialer{NetDial: sched.Dial}, "ws://"
 	if currentTLS != nil {
 		scheme = "wss://"
 		dialer.TLSConfig = currentTLS().Clone()

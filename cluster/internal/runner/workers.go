@@ -227,6 +227,9 @@ func (p *Workers) watch() {
 // processorIdle reports whether the other goroutines leave a processor idle. CPU time can't
 // tell: a process that shares its machine gets less of it, although its handlers compute.
 func processorIdle() bool {
+	if sched.VirtualNetwork() != nil {
+		return true // virtual time passes only while all handlers wait, and other tests must not count
+	}
 	s := []metrics.Sample{
 		{Name: "/sched/goroutines/running:goroutines"},
 		{Name: "/sched/goroutines/runnable:goroutines"},

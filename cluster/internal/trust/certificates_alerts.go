@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -79,7 +80,7 @@ func (w *CertificateWatch) presented(ctx context.Context, address string) (cert 
 		cert = s.PeerCertificates[0]
 		return nil
 	}
-	if conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address); err == nil {
+	if conn, err := sched.DialWith(ctx, &tls.Dialer{Config: config}, "tcp", address); err == nil {
 		conn.Close()
 	}
 	return cert

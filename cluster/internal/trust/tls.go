@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // TLS holds the certificates of a node. The zero value is for a node without certificates.
@@ -97,7 +98,9 @@ func (t *TLS) Revoked(cert *x509.Certificate) bool { return t.Policy != nil && t
 // Transport returns a new transport for requests to other nodes. It rejects revoked nodes when it
 // connects.
 func (t *TLS) Transport() *http.Transport {
-	dial := (&net.Dialer{Control: machine.KeepReserve}).DialContext
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return sched.DialWith(ctx, &net.Dialer{Control: machine.KeepReserve}, network, address)
+	}
 	// Without pings, requests would keep using a dead HTTP/2 connection.
 	others := &http.Transport{
 		DialContext:       dial,
@@ -123,7 +126,7 @@ func (t *TLS) OneShotTransport() *http.Transport {
 func (t *TLS) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	current := t.CurrentAPI().Clone()
 	current.NextProtos = []string{"h2", "http/1.1"}
-	conn, err := (&tls.Dialer{NetDialer: &net.Dialer{Control: machine.KeepReserve}, Config: current}).DialContext(ctx, network, address)
+	conn, err := sched.DialWith(ctx, &tls.Dialer{NetDialer: &net.Dialer{Control: machine.KeepReserve}, Config: current}, network, address)
 	if secure, ok := conn.(*tls.Conn); ok && t.Revoked(secure.ConnectionState().PeerCertificates[0]) {
 		conn.Close()
 		return nil, &net.OpError{Op: "dial", Net: network, Addr: conn.RemoteAddr(), Err: transport.ErrCertificateRevoked}

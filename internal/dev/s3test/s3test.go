@@ -19,6 +19,8 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -71,12 +73,17 @@ func New(t testing.TB) *Server {
 		t.Fatal(err)
 	}
 	s.Store = gofakes3.New(s.backend, gofakes3.WithoutVersioning()).Server()
+	listener, err := sched.Listen("127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f := s.fault.Load(); f == nil || *f == nil || !(*f)(w, r) {
 			s.Store.ServeHTTP(w, r)
 		}
-	}))
+	})
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
 	server.Config.BaseContext = func(net.Listener) context.Context { return ctx }
 	server.Start()
 	t.Cleanup(func() {

@@ -1,4 +1,5 @@
-// Package testnodes runs a cluster of three processes, for tests whose clients are other programs.
+// Package testnodes runs nodes for tests: as three processes whose clients are other programs, or in the test's own process, in
+// virtual time.
 package testnodes
 
 import (

@@ -67,7 +67,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/hashicorp/memberlist",
-		[]string{"cluster/gossip"},
+		[]string{"cluster/gossip", "internal/dev/testnodes"},
 		nil,
 		"SWIM membership: discovers nodes and detects failures",
 	},
