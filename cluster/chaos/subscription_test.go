@@ -12,6 +12,7 @@ import (
 )
 
 func TestSubscriptionSurvivesKills(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("builds the program and kills its processes")
 	}

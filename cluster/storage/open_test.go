@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,6 +54,7 @@ func TestIdentityIsDurable(t *testing.T) {
 }
 
 func TestInterruptedFirstStart(t *testing.T) {
+	testkit.Slow(t)
 	// The power fails at every file operation of the first start in turn. The remaining
 	// files must be accepted as an empty directory, or as the store.
 	for n := int32(0); ; n++ {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // syncEach makes the writes of the history from one number up to another, each with its own sync.
@@ -32,6 +34,7 @@ func TestSmallSyncsDoNotExtendTheLog(t *testing.T) {
 // Only the newest log may end without a trailer. The power fails at each step of a recovery
 // from a padded log, of further writes, and of the change to the next log.
 func TestPaddedLogSurvivesPowerLosses(t *testing.T) {
+	testkit.Slow(t)
 	const first, last = 20, 40
 	disk := NewDisk()
 	syncEach(t, open(t, Config{FS: disk.FS()}), 0, first)

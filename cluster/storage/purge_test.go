@@ -247,6 +247,7 @@ func TestPowerLossDuringPurgesKeepsWrites(t *testing.T) {
 // Until a directory is synced, a power loss may keep any of its new files. The files that name a new manifest
 // must not survive without it.
 func TestPowerLossWhileTheManifestChanges(t *testing.T) {
+	testkit.Slow(t)
 	var losses []*Disk
 	disk := NewDisk()
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -107,6 +107,7 @@ func TestDeletedRowsReturnTheirSpace(t *testing.T) {
 }
 
 func TestLightLoadCausesNoRewrites(t *testing.T) {
+	testkit.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, Config{FS: Memory(), MemTableBytes: 8 << 20})
 		fill(t, s)
