@@ -62,11 +62,12 @@ func TestCredentialProcess(t *testing.T) {
 	}
 	s := s3test.New(t)
 	dir := t.TempDir()
-	plain := filepath.Join(dir, "keys")
+	t.Chdir(dir)
+	const plain = "./keys" // the directory may have a space
 	spaced := filepath.Join(dir, "my keys")
 	runs := filepath.Join(dir, "runs")
 	for _, path := range []string{plain, spaced} {
-		script := "#!/bin/sh\necho >>" + runs + "\n[ \"$1\" = fail ] && echo 'log in first' >&2 && exit 1\n" +
+		script := "#!/bin/sh\necho >>'" + runs + "'\n[ \"$1\" = fail ] && echo 'log in first' >&2 && exit 1\n" +
 			`echo '{"Version":1,"AccessKeyId":"id'"$1"'","SecretAccessKey":"secret"}'`
 		if err := os.WriteFile(path, []byte(script), 0o700); err != nil {
 			t.Fatal(err)
