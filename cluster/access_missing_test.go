@@ -10,6 +10,10 @@ import (
 
 // Without its access file, a node would accept revoked certificates again.
 func TestNodeWithRolesDoesNotStartWithoutThem(t *testing.T) {
+	inVirtualTime(t, testNodeWithRolesDoesNotStartWithoutThem)
+}
+
+func testNodeWithRolesDoesNotStartWithoutThem(t *testing.T) {
 	nodes, configs := startWithRoles(t, 1)
 	if err := nodes[0].Stop(t.Context()); err != nil {
 		t.Fatal(err)

@@ -23,11 +23,15 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // A token that is created on one node works on the others, and stops working everywhere.
 func TestNodesShareAccessFile(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testNodesShareAccessFile)
+}
+
+func testNodesShareAccessFile(t *testing.T) {
 	a := newAuthority(t)
 	dir := t.TempDir()
 	files := make([]string, 2)
@@ -134,7 +138,10 @@ func awaitAccessAlert(t *testing.T, n *Node, name string, want bool) {
 }
 
 func TestRevocationsInACluster(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRevocationsInACluster)
+}
+
+func testRevocationsInACluster(t *testing.T) {
 	nodes, configs := startWithRoles(t, 3)
 	add := func(file, name string) {
 		t.Helper()
@@ -182,7 +189,10 @@ func TestRevocationsInACluster(t *testing.T) {
 }
 
 func TestRevokedNameCannotJoin(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRevokedNameCannotJoin)
+}
+
+func testRevokedNameCannotJoin(t *testing.T) {
 	nodes, _ := startWithRoles(t, 1)
 	revoke(t, nodes[0], "n2")
 	others := nodes[0].trust.Transport()
@@ -213,7 +223,10 @@ func TestRevokedNameCannotJoin(t *testing.T) {
 }
 
 func TestExpiredCertificates(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testExpiredCertificates)
+}
+
+func testExpiredCertificates(t *testing.T) {
 	nodes, _ := startWithRoles(t, 2)
 	ca, err := certs.Open(nodes[0].cfg.Certificates.Dir())
 	if err != nil {
@@ -244,7 +257,10 @@ func TestExpiredCertificates(t *testing.T) {
 
 // The kubelet has no certificate.
 func TestProbesWithoutCertificate(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testProbesWithoutCertificate)
+}
+
+func testProbesWithoutCertificate(t *testing.T) {
 	a := newAuthority(t)
 	ca, err := certs.Create(t.TempDir(), certs.Options{})
 	if err != nil {
@@ -259,7 +275,9 @@ func TestProbesWithoutCertificate(t *testing.T) {
 		n := startNode(t, cfg)
 		await(t, "the node to be ready", n.Ready())
 		stranger := &http.Client{
-			Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.trust.CurrentAPI().RootCAs}, DisableKeepAlives: true},
+			Transport: &http.Transport{
+				DialContext: sched.Dial, TLSClientConfig: &tls.Config{RootCAs: n.trust.CurrentAPI().RootCAs}, DisableKeepAlives: true,
+			},
 		}
 		for path, want := range map[string]int{
 			"/healthz": 200, "/readyz": 200, "/readyz?verbose": 401, "/": 401, "/assets/a.js": 401,

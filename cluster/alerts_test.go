@@ -12,6 +12,10 @@ import (
 )
 
 func TestStoppedCoordinatorLowersTheVerdict(t *testing.T) {
+	inVirtualTime(t, testStoppedCoordinatorLowersTheVerdict)
+}
+
+func testStoppedCoordinatorLowersTheVerdict(t *testing.T) {
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	for _, step := range []struct {

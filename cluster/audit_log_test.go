@@ -15,7 +15,10 @@ import (
 )
 
 func TestAuditLogRecordsAccessToStoredData(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testAuditLogRecordsAccessToStoredData)
+}
+
+func testAuditLogRecordsAccessToStoredData(t *testing.T) {
 	file := filepath.Join(t.TempDir(), auditFile)
 	s := startSite(t, 1, func(c *Config) { c.AuditLog = file })
 	admin := s.dial("admin")

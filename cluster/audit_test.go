@@ -331,7 +331,10 @@ func changedState(t *testing.T, s *storage.Store, of *audit.Receipt) (ops []rows
 
 // TestReceipts checks the receipts that a client gets for its commands.
 func TestReceipts(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReceipts)
+}
+
+func testReceipts(t *testing.T) {
 	n := startNode(t, testConfig(t))
 	ctx := t.Context()
 	c := n.Client()

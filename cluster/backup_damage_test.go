@@ -17,6 +17,10 @@ import (
 // A single node has no other copy of a damaged actor. Its backup names the actor or skips it, and has all others.
 func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testBackupOfNodeWithDamagedActor)
+}
+
+func testBackupOfNodeWithDamagedActor(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -20,7 +20,10 @@ import (
 // TestBackupDescribesAllPrograms makes an encrypted backup in the middle of a rolling upgrade.
 func TestBackupDescribesAllPrograms(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testBackupDescribesAllPrograms)
+}
+
+func testBackupDescribesAllPrograms(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{counter.Behavior()}
 	l := startLocal(t, 3, cfg)

@@ -83,7 +83,7 @@ func (v *vault) load(c *Client, workers int) {
 	for w := range workers {
 		v.work.Go(func() {
 			rng := rand.New(rand.NewPCG(uint64(w), 1))
-			for ctx.Err() == nil {
+			for nextCall(ctx) {
 				if w%2 == 0 {
 					_, _ = bank.Transfer.Call(ctx, c, account(rng.IntN(vaultAccounts)),
 						&bankpb.TransferRequest{To: account(rng.IntN(vaultAccounts)), Amount: 1 + rng.Int64N(100)})
@@ -177,7 +177,7 @@ func (v *vault) notes(c *Client) string {
 // until polls until wrong returns nothing.
 func (v *vault) until(what string, wrong func() string) {
 	v.t.Helper()
-	testkit.Poll{Every: 5 * time.Millisecond, Within: 3 * patience}.UntilNil(v.t, what, func() error {
+	testkit.Poll{Every: 50 * time.Millisecond, Within: 3 * patience}.UntilNil(v.t, what, func() error {
 		if why := wrong(); why != "" {
 			return errors.New(why)
 		}
@@ -298,7 +298,10 @@ func verified(t *testing.T, path string) *backup.Report {
 // TestRestoreOverDataIsRejected checks that a cluster with data rejects a backup and goes on
 // serving. An older program closed such a cluster; an abort reopens it.
 func TestRestoreOverDataIsRejected(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRestoreOverDataIsRejected)
+}
+
+func testRestoreOverDataIsRejected(t *testing.T) {
 	ctx := t.Context()
 	path := filepath.Join(t.TempDir(), "one")
 	from := startLocal(t, 1, vaultConfig(t))
@@ -348,7 +351,10 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 // TestAbortPartialRestore aborts a restore of 3 of 8 partitions. They delete their data, and the
 // cluster accepts the backup again.
 func TestAbortPartialRestore(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testAbortPartialRestore)
+}
+
+func testAbortPartialRestore(t *testing.T) {
 	ctx := t.Context()
 	path := filepath.Join(t.TempDir(), "one")
 	from := startLocal(t, 1, testConfig(t))
@@ -410,7 +416,10 @@ func TestAbortPartialRestore(t *testing.T) {
 // TestBackupToFullDiskIsNotRetried removes the directory that a backup is written to:
 // another attempt would pause the masters again, and fail again.
 func TestBackupToFullDiskIsNotRetried(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testBackupToFullDiskIsNotRetried)
+}
+
+func testBackupToFullDiskIsNotRetried(t *testing.T) {
 	l := startLocal(t, 1, testConfig(t))
 	dir := filepath.Join(t.TempDir(), "lost")
 	pauses := 0

@@ -63,6 +63,10 @@ func (i *issued) renew(t *testing.T, a *certs.Authority) {
 // TestCACanBeReplacedUnderLoad replaces the CA and all certificates of three nodes and a
 // client, and restarts a node in between, so that old and new certificates meet.
 func TestCACanBeReplacedUnderLoad(t *testing.T) {
+	inVirtualTime(t, testCACanBeReplacedUnderLoad)
+}
+
+func testCACanBeReplacedUnderLoad(t *testing.T) {
 	home := t.TempDir()
 	ca, err := certs.Create(home, certs.Options{})
 	if err != nil {
@@ -161,7 +165,7 @@ func startCallers(t *testing.T, c *client.Client) *callers {
 	l.cancel = cancel
 	for _, key := range []string{"a", "b", "c", "d"} {
 		l.running.Go(func() {
-			for ctx.Err() == nil {
+			for nextCall(ctx) {
 				if _, err := counter.Add.Call(t.Context(), c, key, &counterpb.AddRequest{Delta: 1}); err != nil {
 					l.failed.CompareAndSwap(nil, &err)
 					return

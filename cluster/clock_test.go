@@ -17,7 +17,10 @@ import (
 // TestWrongClockReachesNoLog sets the clock of one of three nodes ahead. Turns in all partitions
 // still see the right time, including those that the node masters.
 func TestWrongClockReachesNoLog(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWrongClockReachesNoLog)
+}
+
+func testWrongClockReachesNoLog(t *testing.T) {
 	read := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Read")
 	cfg := testConfig(t)
 	cfg.AllowChaos = true
@@ -47,7 +50,10 @@ func TestWrongClockReachesNoLog(t *testing.T) {
 
 func TestRestoreResetsTheTime(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRestoreResetsTheTime)
+}
+
+func testRestoreResetsTheTime(t *testing.T) {
 	start := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Start")
 	tick := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Tick")
 	last := actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("clock", "Last")

@@ -63,7 +63,10 @@ func tell(t *testing.T, c actors.Client, key string, n int64) {
 }
 
 func TestDirectoryOfActors(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDirectoryOfActors)
+}
+
+func testDirectoryOfActors(t *testing.T) {
 	l, remote := startFeed(t, 3)
 	var want []string
 	for i := range 30 {
@@ -117,7 +120,10 @@ func TestDirectoryOfActors(t *testing.T) {
 }
 
 func TestOutcomesOfRequests(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testOutcomesOfRequests)
+}
+
+func testOutcomesOfRequests(t *testing.T) {
 	_, c := startFeed(t, 3)
 	ctx := within(t, patience)
 	named := func(key, name string) *actors.Request {
@@ -162,7 +168,10 @@ func TestOutcomesOfRequests(t *testing.T) {
 }
 
 func TestStaleQueriesGoForward(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testStaleQueriesGoForward)
+}
+
+func testStaleQueriesGoForward(t *testing.T) {
 	l, c := startFeed(t, 3)
 	ctx := within(t, patience)
 	var info actors.ReadInfo
@@ -204,7 +213,10 @@ func TestStaleQueriesGoForward(t *testing.T) {
 }
 
 func TestWatchOutlivesMasters(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWatchOutlivesMasters)
+}
+
+func testWatchOutlivesMasters(t *testing.T) {
 	l, c := startFeed(t, 3)
 	ctx, stop := context.WithCancel(within(t, 4*patience)) // two elections, on a busy machine
 	defer stop()
@@ -283,7 +295,10 @@ func TestWatchOutlivesMasters(t *testing.T) {
 
 // A watch goes on behind the event that a program saw last.
 func TestWatchResumes(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWatchResumes)
+}
+
+func testWatchResumes(t *testing.T) {
 	_, c := startFeed(t, 1)
 	for i := range int64(10) {
 		tell(t, c, "a", i)

@@ -50,7 +50,10 @@ func hasDiskAlert(t *testing.T, name string, nodes ...*Node) bool {
 }
 
 func TestDisksFillUpAndSpaceReturns(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDisksFillUpAndSpaceReturns)
+}
+
+func testDisksFillUpAndSpaceReturns(t *testing.T) {
 	var nodes []*Node
 	var disks [3]sizedDisk
 	for i := range disks {

@@ -8,6 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
 
@@ -70,7 +71,7 @@ func (w *walk) batchResults(route string, calls []*batchpb.Call) (results []*bat
 }
 
 func (w *walk) streamResults(calls []*batchpb.Call) (results []*batchpb.Result) {
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := &http.Transport{DialContext: sched.Dial, Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	address := fmt.Sprint("http://", w.Addrs()[0], strings.TrimPrefix(batchStreamRoute, "POST "))

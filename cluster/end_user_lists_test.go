@@ -49,6 +49,10 @@ func (s *site) listAll(token string, query url.Values) (keys []string) {
 }
 
 func TestEndUsersListTheirOwnActors(t *testing.T) {
+	inVirtualTime(t, testEndUsersListTheirOwnActors)
+}
+
+func testEndUsersListTheirOwnActors(t *testing.T) {
 	s := startSite(t, 1, nil)
 	own := []string{"alice", "alice/1", "alice/2", "alice/trip/", "alice/trip/1", "shared", "team/a/x", "team/a/y"}
 	for _, key := range slices.Concat(own, othersKeys, []string{"alice/", "alice0", "shared2", "team/", "team/a/", "team/b/x"}) {
@@ -90,6 +94,10 @@ func TestEndUsersListTheirOwnActors(t *testing.T) {
 }
 
 func TestTicketsForSeveralActors(t *testing.T) {
+	inVirtualTime(t, testTicketsForSeveralActors)
+}
+
+func testTicketsForSeveralActors(t *testing.T) {
 	s := startSite(t, 1, nil)
 	scope := ticket.Ticket{
 		Kinds: []string{"cart", "diary"}, Keys: []string{"alice"}, KeyPrefixes: []string{"alice/"}, Methods: []string{"Read", "GetCart"},

@@ -335,6 +335,10 @@ func (s *site) othersData() (data string) {
 // End users try every route of the table, and every request on a link.
 func TestEndUsersOnEveryRoute(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testEndUsersOnEveryRoute)
+}
+
+func testEndUsersOnEveryRoute(t *testing.T) {
 	s := startSite(t, 2, func(c *Config) { c.AllowChaos = true })
 	for _, key := range append([]string{hiddenKey}, othersKeys...) {
 		_, err := diaryWrite.Call(within(t, patience), s.Nodes()[0].Client(),

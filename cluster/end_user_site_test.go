@@ -28,6 +28,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/examples/shop"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 type diaryText = *wrapperspb.StringValue
@@ -93,14 +95,14 @@ oidc:
 func startSite(t *testing.T, nodes int, change func(*Config)) *site {
 	t.Helper()
 	s := &site{t: t, file: filepath.Join(t.TempDir(), "access.yaml"), http: &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true},
+		Transport:     &http.Transport{DialContext: sched.Dial, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	s.must(err)
 	s.signer, err = jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, nil)
 	s.must(err)
-	s.issuer = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.issuer = testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		url := "http://" + r.Host
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(map[string]any{ // both the discovery document and the key set

@@ -38,6 +38,10 @@ func submitCall(t *testing.T, c *client.Client, call *messages.Call) *messages.R
 
 func TestAccessFileOverridesDebugTrustCallers(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testAccessFileOverridesDebugTrustCallers)
+}
+
+func testAccessFileOverridesDebugTrustCallers(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.AllowChaos, c.DebugTrustCallers = true, true })
 	call := &messages.Call{Kind: "diary", Key: "shared", Method: "Who", Query: true, Caller: "admin", Claims: &messages.CallerClaims{}}
 	if reply := submitCall(t, s.dial(s.login("alice", nil)), call); !bytes.Contains(reply.GetPayload(), []byte("{alice true")) {
@@ -47,6 +51,10 @@ func TestAccessFileOverridesDebugTrustCallers(t *testing.T) {
 
 func TestHandlersSeeTheirCaller(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testHandlersSeeTheirCaller)
+}
+
+func testHandlersSeeTheirCaller(t *testing.T) {
 	s := startSite(t, 3, nil)
 	alice := s.login("alice", map[string]any{"org": "acme", "phone": "1"})
 	const want = "{alice true map[org:[acme]]}"
@@ -91,6 +99,10 @@ func TestAccessFileWithoutTLSNeedsLoopback(t *testing.T) {
 
 func TestEndUsersGetOnlyWhatIsGranted(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testEndUsersGetOnlyWhatIsGranted)
+}
+
+func testEndUsersGetOnlyWhatIsGranted(t *testing.T) {
 	s := startSite(t, 1, nil)
 	for _, token := range []string{s.login("alice", nil), s.ticket("alice", "alice", 0)} {
 		s.expect(token, httpRequest("POST "+diaries+"alice/Write", `"`+secretText+`"`), http.StatusOK, "")
@@ -125,6 +137,10 @@ func TestEndUsersGetOnlyWhatIsGranted(t *testing.T) {
 
 func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testEndUsersHaveTheirOwnRequestIDs)
+}
+
+func testEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 	s := startSite(t, 1, nil)
 	alice := s.login("alice", nil)
 	bob := s.ticket("bob", "shared", 0)
@@ -175,6 +191,10 @@ func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 
 func TestTicketsOverHTTP(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTicketsOverHTTP)
+}
+
+func testTicketsOverHTTP(t *testing.T) {
 	s := startSite(t, 3, func(c *Config) { c.AllowOrigins = []string{"http://localhost:8080"} })
 	issue := func(fields string) siteRequest {
 		return httpRequest("POST /v1/tickets", `{"kind":"diary","key":"a/1","subject":"alice","methods":["Who"]`+fields+`}`)
@@ -217,6 +237,10 @@ func TestTicketsOverHTTP(t *testing.T) {
 // A node that lacks a kind forwards its requests, and the other node checks them.
 func TestForwardedEndUsers(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testForwardedEndUsers)
+}
+
+func testForwardedEndUsers(t *testing.T) {
 	s := startSite(t, 2, nil)
 	s.must(s.Stop(within(t, patience), "n1"))
 	s.nodes[0].cfg.Behaviors = []*actors.Behavior{shop.Cart(), shop.Product()}
@@ -304,6 +328,10 @@ func TestLimitsOfEndUsers(t *testing.T) {
 
 func TestStreamsEndWithTheirCredentials(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testStreamsEndWithTheirCredentials)
+}
+
+func testStreamsEndWithTheirCredentials(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.APILimits.UserStreams = 100 })
 	issue := func(subject string, lifetime time.Duration) string {
 		text, err := ticket.Issue("admin", ticket.Ticket{
@@ -376,6 +404,10 @@ func (l *lockedLog) Write(p []byte) (int, error) {
 
 func TestTicketsAreNeverRecorded(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTicketsAreNeverRecorded)
+}
+
+func testTicketsAreNeverRecorded(t *testing.T) {
 	traces := receiveTraces(t)
 	log := &lockedLog{}
 	dir := t.TempDir()

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,6 +27,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/dev/remains"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -219,11 +219,14 @@ func (e *eraser) pendingSeconds(node *Node) string {
 
 func TestErasureLeavesNoTrace(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testErasureLeavesNoTrace)
+}
+
+func testErasureLeavesNoTrace(t *testing.T) {
 	e := startEraser(t, 3, func(*Config) {})
 	ctx := t.Context()
 	client := e.Node("n1").Client()
-	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	down := testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusInternalServerError)
 	}))
 	defer down.Close()
@@ -350,7 +353,10 @@ func (e *eraser) checkFiles() {
 // The data is also in the log from before a split, and on a node that has given its replica away.
 func TestErasureFollowsSplitsAndMoves(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testErasureFollowsSplitsAndMoves)
+}
+
+func testErasureFollowsSplitsAndMoves(t *testing.T) {
 	e := startEraser(t, 1, func(cfg *Config) { cfg.Partitions, cfg.Replicas = 4, 1 })
 	var keys []string
 	for i := 0; len(keys) < 4; i++ {
@@ -389,7 +395,10 @@ func TestErasureFollowsSplitsAndMoves(t *testing.T) {
 
 func TestErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testErasureReachesRejectionsFromBeforeTheUpgrade)
+}
+
+func testErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
 	e := startEraser(t, 1, func(cfg *Config) {
 		cfg.Replicas = 1
 		cfg.level = new(uint32(ring.Level4))
@@ -424,7 +433,10 @@ func TestErasureReachesRejectionsFromBeforeTheUpgrade(t *testing.T) {
 
 // Each restore copies the stored reply to all new partitions that overlap an old one with it.
 func TestErasureReachesRepliesThatRestoresHaveCopied(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testErasureReachesRepliesThatRestoresHaveCopied)
+}
+
+func testErasureReachesRepliesThatRestoresHaveCopied(t *testing.T) {
 	start := func(partitions int) *eraser {
 		e := startEraser(t, 1, func(cfg *Config) { cfg.Partitions, cfg.Replicas = partitions, 1 })
 		waitFor(t, "feature level 5", func() bool { return ring.Finalized(e.Node("n1").engine.Table()) > ring.Level4 })
@@ -455,7 +467,10 @@ func TestErasureReachesRepliesThatRestoresHaveCopied(t *testing.T) {
 }
 
 func TestErasureRejectsBadRequests(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testErasureRejectsBadRequests)
+}
+
+func testErasureRejectsBadRequests(t *testing.T) {
 	e := startEraser(t, 1, func(cfg *Config) { cfg.Dir = "" })
 	for body, want := range map[string]int{
 		``: 400, `{"kind":"person"}`: 400, `{"kind":"person","key":"a","all":true}`: 400, `{"kind":"person","key":"a"}{}`: 400,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -81,7 +80,10 @@ func TestEventsOfTableAndRoute(t *testing.T) {
 // TestListenerSeesOutage kills two of three nodes. The third reports every partition as
 // unavailable, and as available after a restart, even though its listener blocks.
 func TestListenerSeesOutage(t *testing.T) {
-	defer testkit.NoLeaks(t)()
+	inVirtualTime(t, testListenerSeesOutage)
+}
+
+func testListenerSeesOutage(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	defer cancel()
 	type change struct {

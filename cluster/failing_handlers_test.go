@@ -64,7 +64,10 @@ func add(t *testing.T, n *Node, key string, value int64) int64 {
 // A request that repeatedly makes its handler panic is quarantined. The actor keeps its
 // state and serves other requests, and status lists it.
 func TestPanickingRequestIsQuarantined(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPanickingRequestIsQuarantined)
+}
+
+func testPanickingRequestIsQuarantined(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{faulty(nil, nil)}
 	cfg.Logger = slog.New(slog.DiscardHandler) // the stacks of the panics are of no interest
@@ -121,6 +124,10 @@ func failingActor(t *testing.T, n *Node, actor string) api.FailingActor {
 // committed state, and other actors of the partition run. After the time limit of the turn
 // the caller gets an error and the actor continues.
 func TestBlockingHandler(t *testing.T) {
+	inVirtualTime(t, testBlockingHandler)
+}
+
+func testBlockingHandler(t *testing.T) {
 	release := make(chan struct{})
 	blocked := make(chan struct{}, 1)
 	defer close(release)

@@ -17,7 +17,10 @@ import (
 
 // An operator finds failing timers through any node, discards one and retries the other.
 func TestOperatorHandlesFailingWork(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testOperatorHandlesFailingWork)
+}
+
+func testOperatorHandlesFailingWork(t *testing.T) {
 	type text = *wrapperspb.StringValue
 	var fixed atomic.Bool
 	order := actors.NewCommand[text, text]("order", "Place")

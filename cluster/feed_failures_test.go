@@ -45,7 +45,10 @@ func (s subscriber) restart(whileDown func() error) {
 }
 
 func TestFeedSplitsBatchesThatAreTooLarge(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedSplitsBatchesThatAreTooLarge)
+}
+
+func testFeedSplitsBatchesThatAreTooLarge(t *testing.T) {
 	s := startSubscriber(t, nil)
 	in := newFeedInbox(t)
 	in.refuse = func(events []*webhook.Event) int {
@@ -64,7 +67,10 @@ func TestFeedSplitsBatchesThatAreTooLarge(t *testing.T) {
 
 func TestFeedNamesTheFailingActor(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testFeedNamesTheFailingActor)
+}
+
+func testFeedNamesTheFailingActor(t *testing.T) {
 	s := startSubscriber(t, nil)
 	in := newFeedInbox(t)
 	in.refuse = func(events []*webhook.Event) int {
@@ -89,7 +95,10 @@ func TestFeedNamesTheFailingActor(t *testing.T) {
 }
 
 func TestFeedContinuesAfterLostResponseAndRestart(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedContinuesAfterLostResponseAndRestart)
+}
+
+func testFeedContinuesAfterLostResponseAndRestart(t *testing.T) {
 	s := startSubscriber(t, nil)
 	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
@@ -107,7 +116,7 @@ func TestFeedCopiesAfterRollback(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	for name, keys := range map[string][]string{"idle": nil, "behind": {"a"}, "level": {"a", "b"}, "ahead": {"a", "b", "c"}} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			root := t.TempDir()
 			dir := filepath.Join(root, "n1")
 			s := startSubscriber(t, func(c *Config) { c.Dir = root })
@@ -141,7 +150,10 @@ func TestFeedCopiesAfterRollback(t *testing.T) {
 }
 
 func TestFeedStopsForAnotherSender(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedStopsForAnotherSender)
+}
+
+func testFeedStopsForAnotherSender(t *testing.T) {
 	first := startSubscriber(t, nil)
 	second := startSubscriber(t, nil)
 	in := newFeedInbox(t)
@@ -166,7 +178,10 @@ func TestFeedStopsForAnotherSender(t *testing.T) {
 
 func TestFeedCopiesResetPartition(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testFeedCopiesResetPartition)
+}
+
+func testFeedCopiesResetPartition(t *testing.T) {
 	cfg := vaultConfig(t)
 	in := newFeedInbox(t)
 	cfg.Partitions, cfg.Replicas = 8, 1
@@ -201,7 +216,10 @@ func TestFeedCopiesResetPartition(t *testing.T) {
 }
 
 func TestFeedRemovesFewDeliveredChanges(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedRemovesFewDeliveredChanges)
+}
+
+func testFeedRemovesFewDeliveredChanges(t *testing.T) {
 	s := startSubscriber(t, nil)
 	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
@@ -237,7 +255,10 @@ func writeNote[S proto.Message]() actors.Command[S, S] {
 }
 
 func TestFeedCopiesAfterFieldsChange(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedCopiesAfterFieldsChange)
+}
+
+func testFeedCopiesAfterFieldsChange(t *testing.T) {
 	s := startSubscriber(t, func(c *Config) { c.Behaviors = append(c.Behaviors, noteOf[*wrapperspb.Int32Value]()) })
 	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("note"), http.StatusOK)

@@ -25,6 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/remains"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -49,7 +50,7 @@ type feedInbox struct {
 
 func newFeedInbox(t *testing.T) *feedInbox {
 	in := &feedInbox{t: t, secret: webhook.NewSecret(), newest: map[uint64]string{}, checkpoints: map[uint64]string{}}
-	in.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	in.Server = testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		events, err := webhook.ReceiveBatch(r, in.secret)
 		if status := in.status.Load(); status != 0 || err != nil {
 			w.WriteHeader(max(int(status), http.StatusBadRequest))
@@ -116,7 +117,10 @@ func (in *feedInbox) await(want ...string) {
 const createChat = delivery.Path + "/create?name=chat"
 
 func TestFeedCopiesAndFollows(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedCopiesAndFollows)
+}
+
+func testFeedCopiesAndFollows(t *testing.T) {
 	s := startSubscriber(t, nil)
 	in := newFeedInbox(t)
 	s.post("old", "a")
@@ -153,7 +157,10 @@ func TestFeedCopiesAndFollows(t *testing.T) {
 
 // A feed copies an older state as it is stored, and delivers its upgrade once that is stored.
 func TestFeedDeliversUpgrades(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedDeliversUpgrades)
+}
+
+func testFeedDeliversUpgrades(t *testing.T) {
 	s := startSubscriber(t, func(c *Config) { c.Behaviors = []*actors.Behavior{profile("profile")} })
 	if _, err := setProfile("profile").Call(t.Context(), s.Nodes()[0].Client(), "ann", &userspb.User{Age: 1}); err != nil {
 		t.Fatal(err)
@@ -203,7 +210,10 @@ func TestFeedDeliversUpgrades(t *testing.T) {
 }
 
 func TestFeedDeliversExpiry(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedDeliversExpiry)
+}
+
+func testFeedDeliversExpiry(t *testing.T) {
 	type text = *wrapperspb.StringValue
 	write := actors.NewCommand[text, text]("note", "Write")
 	notes := actors.Define("note", actors.ExpireAfter(time.Second), actors.On(write, func(tx *actors.Tx[text], m text) (text, error) {
@@ -221,7 +231,10 @@ func TestFeedDeliversExpiry(t *testing.T) {
 }
 
 func TestFeedRejectsBadRequests(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFeedRejectsBadRequests)
+}
+
+func testFeedRejectsBadRequests(t *testing.T) {
 	s := startSubscriber(t, func(c *Config) { c.level = new(uint32(ring.Level3)) })
 	for fields, want := range map[string]struct {
 		status int
@@ -244,7 +257,10 @@ func TestFeedRejectsBadRequests(t *testing.T) {
 // The data leaves the files although the endpoint is down. The key leaves them once the endpoint has the erasure.
 func TestFeedForgetsErasedData(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testFeedForgetsErasedData)
+}
+
+func testFeedForgetsErasedData(t *testing.T) {
 	e := startEraser(t, 1, func(c *Config) { c.Partitions = 1 })
 	in := newFeedInbox(t)
 	e.request(http.MethodPost, createChat, in.creation("person"), http.StatusOK, nil)
@@ -272,7 +288,10 @@ func TestFeedForgetsErasedData(t *testing.T) {
 // A recovery can lose changes that the endpoint has.
 func TestFeedCopiesAfterRecovery(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testFeedCopiesAfterRecovery)
+}
+
+func testFeedCopiesAfterRecovery(t *testing.T) {
 	cfg := testConfig(t)
 	in := newFeedInbox(t)
 	cfg.Behaviors = append(cfg.Behaviors, room.Behavior())

@@ -155,16 +155,17 @@ func (b *bitFlips) readAll() {
 	}
 }
 
-// Bits flip in any files of three nodes under load, and nobody intervenes. LONG=1 flips 100 of them.
+// Bits flip in any files of three nodes under load, and nobody intervenes. LONG=1 flips 100 of them, with a new seed.
 func TestFlippedBitsAreRepaired(t *testing.T) {
 	testkit.Slow(t)
 	const writers = 4
 	flips, keys := 15, 48
+	seed := uint64(1)
 	if os.Getenv("LONG") != "" {
 		flips, keys = 100, 360
+		seed = rand.Uint64()
 	}
 	cfg := testConfig(t)
-	seed := rand.Uint64()
 	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
 	cfg.Partitions = 4
 	cfg.Dir = t.TempDir()

@@ -46,7 +46,10 @@ func splitAt(t *testing.T, n *Node, starts ...uint64) {
 
 // The history of an actor and the audit find entries from before a split.
 func TestLogsContinueAcrossSplits(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testLogsContinueAcrossSplits)
+}
+
+func testLogsContinueAcrossSplits(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 1, cfg)
@@ -84,7 +87,10 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 
 // The only node that is left has missed a split. Its replica is recovered, and splits again.
 func TestRecoverReplicaFromBeforeSplit(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRecoverReplicaFromBeforeSplit)
+}
+
+func testRecoverReplicaFromBeforeSplit(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)

@@ -11,7 +11,10 @@ import (
 )
 
 func TestEmbeddedNodeOutlastsItsStalledLogger(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testEmbeddedNodeOutlastsItsStalledLogger)
+}
+
+func testEmbeddedNodeOutlastsItsStalledLogger(t *testing.T) {
 	unread, log := io.Pipe()
 	defer unread.Close()
 	s := startSite(t, 1, func(c *Config) {

@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -151,6 +152,10 @@ func (p *profiles) audit() (dirs, violations []string) {
 
 func TestRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testRollingUpgradesAddAndChangeAnIndex)
+}
+
+func testRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
 	p := startProfiles(t, 3)
 	p.change()
 	if err := p.lookup(); actors.CodeOf(err) != actors.CodeNotFound {
@@ -167,7 +172,10 @@ func TestRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
 
 // Programs of the first level could not read index changes.
 func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testIndexWaitsForFinalizedUpgrade)
+}
+
+func testIndexWaitsForFinalizedUpgrade(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.FirstLevel))
 	p := startProfilesWith(t, cfg, 1, actors.Index("age"))
@@ -179,7 +187,7 @@ func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
 	if err := errors.Join(p.Kill(), p.Restart(t.Context(), "n1")); err != nil {
 		t.Fatal(err)
 	}
-	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	web := &http.Client{Transport: &http.Transport{DialContext: sched.Dial, DisableKeepAlives: true}}
 	waitFor(t, "the upgrade to be finalized", func() bool {
 		request, _ := http.NewRequestWithContext(within(t, patience), http.MethodPost, "http://"+p.Addrs()[0]+api.FinalizePath, http.NoBody)
 		response, err := web.Do(request)
@@ -190,7 +198,10 @@ func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
 
 func TestBackupAndAuditIncludeIndexes(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testBackupAndAuditIncludeIndexes)
+}
+
+func testBackupAndAuditIncludeIndexes(t *testing.T) {
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()
 	p.await("age")
@@ -231,11 +242,14 @@ func TestBackupAndAuditIncludeIndexes(t *testing.T) {
 }
 
 func TestFindOverGRPC(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFindOverGRPC)
+}
+
+func testFindOverGRPC(t *testing.T) {
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()
 	p.await("age")
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := &http.Transport{DialContext: sched.Dial, Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	find := connect.NewClient[messages.FindRequest, messages.FindResponse](

@@ -52,7 +52,10 @@ func reachable(t *testing.T, n *Node) int {
 // TestFaultsIsolateNode drops all messages between n1 and two other nodes. The two others
 // serve, n1 does not, and it recovers when the faults are removed.
 func TestFaultsIsolateNode(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFaultsIsolateNode)
+}
+
+func testFaultsIsolateNode(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.AllowChaos = true
 	cfg.Logger = slog.New(slog.DiscardHandler)

@@ -11,7 +11,10 @@ import (
 )
 
 func TestIdempotencyKeyInBothSpellings(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testIdempotencyKeyInBothSpellings)
+}
+
+func testIdempotencyKeyInBothSpellings(t *testing.T) {
 	l, remote := startFeed(t, 3)
 	ctx := within(t, patience)
 	five := &pb.AddRequest{Delta: 5}

@@ -64,7 +64,10 @@ func startLimited(t *testing.T) (w *walk, auditLog string) {
 }
 
 func TestTokenForOneKindOnEveryRoute(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTokenForOneKindOnEveryRoute)
+}
+
+func testTokenForOneKindOnEveryRoute(t *testing.T) {
 	w, _ := startLimited(t)
 	_, err := w.joinWith("admin", "eu", "")
 	w.must(err)
@@ -124,7 +127,10 @@ func (w *walk) tryWithKinds(route string) {
 }
 
 func TestEveryPathAuditsItsRejections(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testEveryPathAuditsItsRejections)
+}
+
+func testEveryPathAuditsItsRejections(t *testing.T) {
 	w, file := startLimited(t)
 	// The log takes ten rejections per second, so a request may need a repetition.
 	audited := func(action string, send func()) {
@@ -168,7 +174,10 @@ func TestEveryPathAuditsItsRejections(t *testing.T) {
 }
 
 func TestGrantWithReadStateShowsErrors(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testGrantWithReadStateShowsErrors)
+}
+
+func testGrantWithReadStateShowsErrors(t *testing.T) {
 	s := startSite(t, 1, nil)
 	token := s.issue("admin", ticket.Ticket{Subject: "ann", Grants: []ticket.Grant{
 		{Kind: "diary", Keys: []string{"own"}, Methods: []string{"Fail"}, ReadState: true},

@@ -17,7 +17,10 @@ import (
 // The first node of a rolling upgrade has a kind that the others lack. Calls to it work through
 // every node and for every partition, as do calls to the old kind.
 func TestUpgradeAddsAKind(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testUpgradeAddsAKind)
+}
+
+func testUpgradeAddsAKind(t *testing.T) {
 	redeem := actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("coupon", "Redeem")
 	coupon := actors.Define("coupon",
 		actors.On(redeem, func(tx *actors.Tx[*wrapperspb.Int64Value], m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {

@@ -18,6 +18,10 @@ import (
 // pass an audit, and be in a backup.
 func TestLargeStatesSurvive(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testLargeStatesSurvive)
+}
+
+func testLargeStatesSurvive(t *testing.T) {
 	const keys = 24
 	ctx := t.Context()
 	book := &receiptBook{}

@@ -17,7 +17,10 @@ import (
 // TestLevelNeverFalls downgrades a node before the upgrade is finalized. The node rejoins, and the
 // cluster keeps its feature level.
 func TestLevelNeverFalls(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testLevelNeverFalls)
+}
+
+func testLevelNeverFalls(t *testing.T) {
 	cfg := movesConfig(t)
 	first, old := uint32(ring.FirstLevel), uint32(0)
 	cfg.level = &first
@@ -43,7 +46,10 @@ func TestLevelNeverFalls(t *testing.T) {
 // The new node serves calls, but receives replicas only after the last upgrade.
 func TestOldProgramDelaysMoves(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testOldProgramDelaysMoves)
+}
+
+func testOldProgramDelaysMoves(t *testing.T) {
 	old, newer := uint32(0), uint32(ring.FirstLevel)
 	first := movesConfig(t)
 	first.Dir = t.TempDir()
@@ -110,7 +116,10 @@ func (l *Local) setLevel(name string, level *uint32) {
 
 // The first calls of a new cluster may use every feature.
 func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testNewClusterIsReadyAtItsLevel)
+}
+
+func testNewClusterIsReadyAtItsLevel(t *testing.T) {
 	for _, n := range startLocal(t, 3, testConfig(t)).Nodes() {
 		if got := n.engine.Table().GetLevel(); got != n.cfg.featureLevel() {
 			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.cfg.featureLevel())
@@ -136,7 +145,10 @@ func finalizeUpgrade(t *testing.T, l *Local) {
 // and takes backups of level 6 only after its upgrade is finalized.
 func TestUpgradeToLevel6(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testUpgradeToLevel6)
+}
+
+func testUpgradeToLevel6(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "level6")
 	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(),
 		BackupConfig{Path: path}); err != nil || m.GetFormat() != 6 {

@@ -23,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,7 +88,7 @@ func grpcLister(web *http.Client, addr string) lister {
 }
 
 func (p *profiles) listers() map[string]lister {
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := &http.Transport{DialContext: sched.Dial, Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	p.t.Cleanup(transport.CloseIdleConnections)
 	web := &http.Client{Transport: transport}
@@ -120,7 +121,10 @@ func comparePages(t *testing.T, world *actorstest.World, listers map[string]list
 
 func TestAllClientsListAlike(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testAllClientsListAlike)
+}
+
+func testAllClientsListAlike(t *testing.T) {
 	declared := actors.Index("country", "age")
 	p := startProfiles(t, 1, declared)
 	world := actorstest.New(t, profile("profile", declared))
@@ -174,7 +178,10 @@ func TestAllClientsListAlike(t *testing.T) {
 
 func TestListsMarkStatesOfOlderVersions(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testListsMarkStatesOfOlderVersions)
+}
+
+func testListsMarkStatesOfOlderVersions(t *testing.T) {
 	p := startProfiles(t, 1)
 	set := func(key string) {
 		if _, err := setProfile("profile").Call(within(t, patience), p.Nodes()[0].Client(), key, &userspb.User{Age: 1}); err != nil {
@@ -209,7 +216,10 @@ func TestListsMarkStatesOfOlderVersions(t *testing.T) {
 }
 
 func TestListedStatesNeedThePermissionToReadThem(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testListedStatesNeedThePermissionToReadThem)
+}
+
+func testListedStatesNeedThePermissionToReadThem(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) {
 		rules, err := os.ReadFile(c.AccessFile)
 		if err == nil {

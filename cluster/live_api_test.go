@@ -19,7 +19,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -29,6 +28,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/shop"
 	"github.com/ringmaster/ringmaster/examples/shop/shoppb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // A sign shows its text. "hello" greets all callers but ann by name, and "closed" is a rejection.
@@ -116,7 +116,7 @@ func dialLive(t *testing.T, address string, options ...client.Option) *client.Cl
 }
 
 func plainHTTP(t *testing.T) *http.Client {
-	c := &http.Client{Transport: &http.Transport{}}
+	c := &http.Client{Transport: &http.Transport{DialContext: sched.Dial}}
 	t.Cleanup(c.CloseIdleConnections)
 	return c
 }
@@ -132,7 +132,10 @@ func expectLive(t *testing.T, want string, streams ...func() string) {
 
 func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testFollowersShareEvaluationsAndSkipValues)
+}
+
+func testFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 	var evaluations atomic.Int64
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{signBehavior(&evaluations)}
@@ -177,7 +180,10 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 // The shared poll runs as ann, whose reply stays the same when the handler begins to read callers.
 func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testLiveRepliesStayWithTheirCallers)
+}
+
+func testLiveRepliesStayWithTheirCallers(t *testing.T) {
 	a := newAuthority(t)
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{signBehavior(new(atomic.Int64))}
@@ -201,7 +207,7 @@ func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 	await(t, "the node to be ready", n.Ready())
 	secure := &tls.Config{RootCAs: cfg.APITLS.RootCAs}
 	follow := func(name string, http2 bool) func() string {
-		transport := &http.Transport{TLSClientConfig: secure.Clone(), ForceAttemptHTTP2: http2}
+		transport := &http.Transport{DialContext: sched.Dial, TLSClientConfig: secure.Clone(), ForceAttemptHTTP2: http2}
 		t.Cleanup(transport.CloseIdleConnections)
 		return liveEvents(t, access.Client(transport, secrets[name]), "https://"+n.Addr()+"/v1/actors/sign/a/Show/live")
 	}
@@ -225,7 +231,7 @@ func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 func followCart(ctx context.Context, addresses []string, tea int32) error {
 	var newest int32
 	for i := 0; ; i++ {
-		conn, err := grpc.NewClient(addresses[i%len(addresses)], grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conn, err := dialGRPC(addresses[i%len(addresses)])
 		if err != nil {
 			return err
 		}
@@ -250,7 +256,10 @@ func followCart(ctx context.Context, addresses []string, tea int32) error {
 
 func TestLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testLiveQueriesAndWaitsSurviveFailovers)
+}
+
+func testLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, shop.Cart(), shop.Product())
 	l := startLocal(t, 3, cfg)
@@ -323,7 +332,10 @@ func waitOverHTTP(ctx context.Context, web *http.Client, address, key string, va
 
 func TestLiveQueryThroughANodeWithoutTheKind(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testLiveQueryThroughANodeWithoutTheKind)
+}
+
+func testLiveQueryThroughANodeWithoutTheKind(t *testing.T) {
 	cfg := testConfig(t)
 	l := startLocal(t, 3, cfg)
 	ctx := within(t, 3*patience)

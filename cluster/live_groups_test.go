@@ -65,6 +65,10 @@ func (w *walk) liveRoute() {
 }
 
 func TestLiveQueriesShareAStream(t *testing.T) {
+	inVirtualTime(t, testLiveQueriesShareAStream)
+}
+
+func testLiveQueriesShareAStream(t *testing.T) {
 	s := startSite(t, 1, nil)
 	write := func(key, text string) {
 		_, err := diaryWrite.Call(within(t, patience), s.Nodes()[0].Client(), key, wrapperspb.String(text))
@@ -112,6 +116,10 @@ func TestLiveQueriesShareAStream(t *testing.T) {
 }
 
 func TestSharedStreamsCountTowardAUsersLimits(t *testing.T) {
+	inVirtualTime(t, testSharedStreamsCountTowardAUsersLimits)
+}
+
+func testSharedStreamsCountTowardAUsersLimits(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.APILimits.UserRate, c.APILimits.UserStreams = 4, 3 })
 	var queries []string
 	for i := range 31 {

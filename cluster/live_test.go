@@ -118,7 +118,10 @@ func pull[Rep any](t *testing.T, replies iter.Seq2[Rep, error]) func() (Rep, err
 }
 
 func TestLiveQueryFollowsChanges(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testLiveQueryFollowsChanges)
+}
+
+func testLiveQueryFollowsChanges(t *testing.T) {
 	n := startNode(t, parcelConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	for key, c := range map[string]*client.Client{"local": n.Client(), "remote": dialParcels(t, []string{n.Addr()})} {
@@ -161,7 +164,10 @@ func TestLiveQueryFollowsChanges(t *testing.T) {
 }
 
 func TestWaitUntilEnds(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWaitUntilEnds)
+}
+
+func testWaitUntilEnds(t *testing.T) {
 	n := startNode(t, parcelConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	c := dialParcels(t, []string{n.Addr()})

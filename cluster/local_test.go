@@ -14,17 +14,21 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // startLocal starts a cluster on reserved ports, which stay free while a node restarts.
 func startLocal(t *testing.T, n int, cfg Config) *Local {
 	t.Helper()
-	port, release, err := machine.ClaimPorts(t.Context())
-	if err != nil {
-		t.Fatal(err)
+	cfg.Listen = "127.0.0.1:0" // the network of virtual time keeps its ports free
+	if sched.VirtualNetwork() == nil {
+		port, release, err := machine.ClaimPorts(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(release)
+		cfg.Listen = fmt.Sprintf("127.0.0.1:%d", port)
 	}
-	t.Cleanup(release)
-	cfg.Listen = fmt.Sprintf("127.0.0.1:%d", port)
 	l, err := StartLocal(t.Context(), n, cfg)
 	if err != nil {
 		t.Fatalf("StartLocal: %v", err)
@@ -58,16 +62,22 @@ func eventually(t *testing.T, n *Node, key, method, body, once string) map[strin
 	}
 }
 
-func TestThreeNodesSurviveLossOfEach(t *testing.T) { surviveLossOfEach(t, testConfig(t)) }
+func TestThreeNodesSurviveLossOfEach(t *testing.T) {
+	defer testkit.NoLeaks(t)()
+	surviveLossOfEach(t, testConfig(t))
+}
 
 func TestNodesWithSeveralLoopsSurviveLossOfEach(t *testing.T) {
+	inVirtualTime(t, testNodesWithSeveralLoopsSurviveLossOfEach)
+}
+
+func testNodesWithSeveralLoopsSurviveLossOfEach(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Loops = 4
 	surviveLossOfEach(t, cfg)
 }
 
 func surviveLossOfEach(t *testing.T, cfg Config) {
-	defer testkit.NoLeaks(t)()
 	l := startLocal(t, 3, cfg)
 	if diff := cmp.Diff([]string{"n1", "n2", "n3"}, l.Names()); diff != "" {
 		t.Errorf("names (-want +got):\n%s", diff)
@@ -116,6 +126,10 @@ func surviveLossOfEach(t *testing.T, cfg Config) {
 }
 
 func TestStopTransfersMasterships(t *testing.T) {
+	inVirtualTime(t, testStopTransfersMasterships)
+}
+
+func testStopTransfersMasterships(t *testing.T) {
 	l := startLocal(t, 3, testConfig(t))
 	mustCall(t, l.Node("n1"), "page", "Add", `{"delta":1}`)
 	if err := l.Stop(t.Context(), "n2"); err != nil {
@@ -134,7 +148,10 @@ func TestStopTransfersMasterships(t *testing.T) {
 }
 
 func TestLocalErrors(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testLocalErrors)
+}
+
+func testLocalErrors(t *testing.T) {
 	l := startLocal(t, 1, testConfig(t))
 	for name, err := range map[string]error{
 		"kill unknown":    l.Kill("n9"),

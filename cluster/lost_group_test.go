@@ -85,7 +85,10 @@ func checkPartialList(t *testing.T, n *Node, kept string, lost []uint64) {
 // both directions.
 func TestLostGroup(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testLostGroup)
+}
+
+func testLostGroup(t *testing.T) {
 	cfg := vaultConfig(t)
 	cfg.Partitions, cfg.Replicas = 8, 1
 	cfg.JoinStable = movesConfig(t).JoinStable

@@ -20,6 +20,10 @@ import (
 // A table loses more than its parity can restore. The node cuts out the range, and gets its rows from the other replicas.
 func TestLostRangeIsRepairedFromPeers(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testLostRangeIsRepairedFromPeers)
+}
+
+func testLostRangeIsRepairedFromPeers(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/member"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // joinWith joins a lounge with the Go client.
@@ -44,7 +44,10 @@ func (s *site) awaitWave(from, to *member.Member) member.Heard[diaryText] {
 }
 
 func TestGoMemberOutlastsItsNode(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testGoMemberOutlastsItsNode)
+}
+
+func testGoMemberOutlastsItsNode(t *testing.T) {
 	s := startLounges(t, 1, time.Hour, nil)
 	annsTicket := s.issue("admin", guestTicket("ann"))
 	for _, c := range []struct {
@@ -91,7 +94,7 @@ func TestGoMemberOutlastsItsNode(t *testing.T) {
 func TestGoMemberBehindProxyWithPath(t *testing.T) {
 	t.Parallel()
 	s := startLounges(t, 1, time.Hour, nil)
-	proxy := httptest.NewServer(http.StripPrefix("/rm", httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Addrs()[0]})))
+	proxy := testnodes.NewServer(http.StripPrefix("/rm", httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Addrs()[0]})))
 	defer proxy.Close()
 	cfg := member.Config{Nodes: []string{proxy.URL + "/rm/"}, Token: func(context.Context) (string, error) { return "admin", nil }}
 	m, err := member.Join(within(t, 3*patience), cfg, loungeEnter, "eu/1", wrapperspb.String(""))

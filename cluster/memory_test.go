@@ -25,13 +25,17 @@ func TestSmallBudgetIsRefused(t *testing.T) {
 // Every limit is far below what the callers ask for at once, so each of them has to delay calls.
 func TestCallsSucceedWithLittleMemory(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testCallsSucceedWithLittleMemory)
+}
+
+func testCallsSucceedWithLittleMemory(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{register.Behavior()}
 	cfg.Memory = 256 << 20
 	cfg.ReplicaLimits.ActivationBytes, cfg.ReplicaLimits.UnwrittenBytes = 256<<10, 128<<10
 	cfg.APILimits.CallBytes, cfg.APILimits.CallTimeout = 1<<20, patience
-	n := startReady(t, cfg)
+	n := startNode(t, cfg)
+	await(t, "the node to be ready", n.Ready())
 	c, err := client.Dial(t.Context(), []string{n.Addr()})
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,10 @@ import (
 )
 
 func TestMetricsAreShownAndWellNamed(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMetricsAreShownAndWellNamed)
+}
+
+func testMetricsAreShownAndWellNamed(t *testing.T) {
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	mustCall(t, n, "page", "Add", `{"delta":1}`)

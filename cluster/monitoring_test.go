@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 var (
@@ -32,7 +33,7 @@ var (
 // scrape returns the metrics of a node with their labels. Prometheus adds job and instance.
 func scrape(t *testing.T, n *Node, config *tls.Config) map[string][]string {
 	t.Helper()
-	transport := &http.Transport{TLSClientConfig: config}
+	transport := &http.Transport{DialContext: sched.Dial, TLSClientConfig: config}
 	defer transport.CloseIdleConnections()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+n.Addr()+"/metrics", http.NoBody)
 	if err != nil {
@@ -151,7 +152,10 @@ func (q query) problems(metrics map[string][]string) (list []string) {
 
 // The dashboards and alert rules in deploy use metrics and labels that nodes have.
 func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDashboardsAndRulesMatchTheMetrics)
+}
+
+func testDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	ca := newAuthority(t)
 	cfg := testConfig(t)
 	cfg.Name = "n1"

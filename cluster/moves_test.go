@@ -51,7 +51,7 @@ func startTraffic(t *testing.T, clients ...*Client) *traffic {
 }
 
 func (l *traffic) work(ctx context.Context, worker int) {
-	for i := 0; ctx.Err() == nil; i++ {
+	for i := 0; nextCall(ctx); i++ {
 		l.mu.Lock()
 		client := l.clients[(worker+i)%len(l.clients)]
 		l.mu.Unlock()
@@ -191,6 +191,10 @@ func clientsOf(nodes []*Node) (list []*Client) {
 // decommissions it. No call fails.
 func TestThreeToFourToThree(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testThreeToFourToThree)
+}
+
+func testThreeToFourToThree(t *testing.T) {
 	cfg := movesConfig(t)
 	l := startLocal(t, 3, cfg)
 	work := startTraffic(t, clientsOf(l.Nodes())...)
@@ -236,6 +240,10 @@ func copiesOn(t *testing.T, n *Node) int {
 // TestDeadNodeIsReplaced kills one of four nodes. Its replicas are rebuilt on the others.
 func TestDeadNodeIsReplaced(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testDeadNodeIsReplaced)
+}
+
+func testDeadNodeIsReplaced(t *testing.T) {
 	l := startLocal(t, 4, movesConfig(t))
 	work := startTraffic(t, l.Node("n1").Client(), l.Node("n2").Client(), l.Node("n3").Client())
 	if err := l.Kill("n4"); err != nil {
@@ -249,6 +257,10 @@ func TestDeadNodeIsReplaced(t *testing.T) {
 // address with a new ID, and receives the replicas of the old node.
 func TestWipedNodeKeepsItsName(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testWipedNodeKeepsItsName)
+}
+
+func testWipedNodeKeepsItsName(t *testing.T) {
 	cfg := movesConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.ReplaceAfter = time.Hour
@@ -278,6 +290,10 @@ func TestWipedNodeKeepsItsName(t *testing.T) {
 // TestDrainAndUndrain drains a node, which then has no masterships, and undrains it, after which
 // it gets its share again.
 func TestDrainAndUndrain(t *testing.T) {
+	inVirtualTime(t, testDrainAndUndrain)
+}
+
+func testDrainAndUndrain(t *testing.T) {
 	l := startLocal(t, 3, movesConfig(t))
 	work := startTraffic(t, clientsOf(l.Nodes())...)
 	stand := func(state messages.StandingState) {

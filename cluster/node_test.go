@@ -10,10 +10,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/google/go-cmp/cmp"
@@ -23,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // testConfig is a node on free ports that logs warnings to the test's log.
@@ -69,7 +70,7 @@ func httpCall(t testing.TB, n *Node, key, method, body, idempotencyKey string) (
 	if idempotencyKey != "" {
 		request.Header.Set("Idempotency-Key", idempotencyKey)
 	}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Transport: &http.Transport{DialContext: sched.Dial, DisableKeepAlives: true}}
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, map[string]any{"error": err.Error()}
@@ -120,7 +121,10 @@ func TestOneNodeIsACluster(t *testing.T) {
 }
 
 func TestRestartKeepsData(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRestartKeepsData)
+}
+
+func testRestartKeepsData(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.Name = "ada"
@@ -153,9 +157,13 @@ func TestStartNamesWhatIsInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	used := testConfig(t)
-	used.Dir = t.TempDir()
-	startNode(t, used)
+	// Only a store holds the directory. A whole node starts goroutines later, which would count as leaks.
+	used := t.TempDir()
+	store, err := storage.Open(storage.Config{Dir: filepath.Join(used, storeDir)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
 	address := taken.Addr().String()
 	for _, test := range []struct {
 		name   string
@@ -165,7 +173,7 @@ func TestStartNamesWhatIsInUse(t *testing.T) {
 		{"api port", func(c *Config) { c.Listen = address }, "--listen"},
 		{"peer port", func(c *Config) { c.PeerListen = address }, "--peer-listen"},
 		{"gossip port", func(c *Config) { c.GossipListen = address }, "--gossip-listen"},
-		{"directory", func(c *Config) { c.Dir = used.Dir }, "another process"},
+		{"directory", func(c *Config) { c.Dir = used }, "another process"},
 		{"kind given twice", func(c *Config) { c.Behaviors = append(c.Behaviors, counter.Behavior()) }, "counter"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -186,7 +194,10 @@ func TestStartNamesWhatIsInUse(t *testing.T) {
 }
 
 func TestDiskFailureStopsTheNode(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDiskFailureStopsTheNode)
+}
+
+func testDiskFailureStopsTheNode(t *testing.T) {
 	broken := make(chan struct{})
 	disk := errorfs.Wrap(storage.NewDisk().FS(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		select {
@@ -213,7 +224,7 @@ func TestDiskFailureStopsTheNode(t *testing.T) {
 		t.Errorf("Fatal: %v, want the disk's error", err)
 	}
 	_ = n.Stop(t.Context()) // waits until the node has ended itself
-	if conn, err := net.DialTimeout("tcp", n.Addr(), time.Second); err == nil {
+	if conn, err := sched.Dial(t.Context(), "tcp", n.Addr()); err == nil {
 		conn.Close()
 		t.Errorf("the node still listens")
 	}

@@ -13,6 +13,10 @@ import (
 
 // A drain of the ring owner's node hands its role to another node.
 func TestQuestionsToTheRingOwnerOutlastItsTransfer(t *testing.T) {
+	inVirtualTime(t, testQuestionsToTheRingOwnerOutlastItsTransfer)
+}
+
+func testQuestionsToTheRingOwnerOutlastItsTransfer(t *testing.T) {
 	l := startLocal(t, 3, Config{Partitions: 2})
 	ctx := within(t, time.Minute)
 	nodes := l.Nodes()

@@ -50,7 +50,10 @@ func mustPut(t *testing.T, c actors.Client, actor string, step *messages.PutStep
 
 func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testPutIsAnOrdinaryTurn)
+}
+
+func testPutIsAnOrdinaryTurn(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.Behaviors = []*actors.Behavior{
@@ -146,6 +149,10 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 
 func TestOnlyAdminsPut(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testOnlyAdminsPut)
+}
+
+func testOnlyAdminsPut(t *testing.T) {
 	s := startSite(t, 1, nil)
 	step := replacing(wrapperspb.String("rewritten"), 0)
 	for _, token := range []string{
@@ -169,7 +176,10 @@ func TestOnlyAdminsPut(t *testing.T) {
 
 // A node of an older release would not check who calls.
 func TestPutWaitsForFinalizedUpgrade(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPutWaitsForFinalizedUpgrade)
+}
+
+func testPutWaitsForFinalizedUpgrade(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.Level2))
 	n := startNode(t, cfg)
@@ -189,7 +199,10 @@ func creatingBoth(other string) *messages.PutStep {
 }
 
 func TestPutsTakeEffectTogether(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPutsTakeEffectTogether)
+}
+
+func testPutsTakeEffectTogether(t *testing.T) {
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	c := n.Client()
@@ -210,7 +223,10 @@ func TestPutsTakeEffectTogether(t *testing.T) {
 }
 
 func TestPutsTogetherNeedLevel5(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPutsTogetherNeedLevel5)
+}
+
+func testPutsTogetherNeedLevel5(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.Level4))
 	n := startNode(t, cfg)
@@ -234,7 +250,10 @@ func startSiteWithDiarist(t *testing.T) *site {
 }
 
 func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPutsTogetherNeedAccessToEachKind)
+}
+
+func testPutsTogetherNeedAccessToEachKind(t *testing.T) {
 	link := startSiteWithDiarist(t).dial("diarist")
 	step := creatingBoth("b")
 	step.Together[0].Kind = "cart"
@@ -246,7 +265,10 @@ func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
 }
 
 func TestPutsAboutRelationsNeedAccessToAllKinds(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPutsAboutRelationsNeedAccessToAllKinds)
+}
+
+func testPutsAboutRelationsNeedAccessToAllKinds(t *testing.T) {
 	s := startSiteWithDiarist(t)
 	mustPut(t, s.dial("diarist"), "diary/a", replacing(nil, 0))
 	for method, step := range map[string]*messages.PutStep{

@@ -19,7 +19,10 @@ import (
 // TestRecoverFromOneReplica loses two of three nodes permanently. The third one rejects a wrong
 // confirmation and serves again after the recovery. The lost nodes are former members.
 func TestRecoverFromOneReplica(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRecoverFromOneReplica)
+}
+
+func testRecoverFromOneReplica(t *testing.T) {
 	cfg := testConfig(t)
 	l := startLocal(t, 3, cfg)
 	n1 := l.Node("n1")
@@ -106,8 +109,7 @@ func TestInterruptedRecoveryServesNoCall(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	for _, lostReturn := range []bool{true, false} {
-		t.Run(fmt.Sprint("return=", lostReturn), func(t *testing.T) {
-			t.Parallel()
+		runInVirtualTime(t, fmt.Sprint("return=", lostReturn), func(t *testing.T) {
 			l := startLocal(t, 3, testConfig(t))
 			v := &vault{t: t}
 			n1 := l.Node("n1")
@@ -181,7 +183,7 @@ func (i interruptAt) RoundTrip(r *http.Request) (*http.Response, error) {
 		i.interrupt()
 		return nil, context.Canceled
 	}
-	return http.DefaultTransport.RoundTrip(r)
+	return http.DefaultClient.Transport.RoundTrip(r)
 }
 
 // lagging returns a replica that lacks entries of another one; empty: there is none.

@@ -48,7 +48,10 @@ func retired(t *testing.T, dir string) (list []string) {
 
 // TestStaleDataStartsNewNode restarts a node on an old copy of its directory.
 func TestStaleDataStartsNewNode(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testStaleDataStartsNewNode)
+}
+
+func testStaleDataStartsNewNode(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
@@ -132,7 +135,10 @@ func TestClusterRestart(t *testing.T) {
 
 // TestSingleNodeRestart restarts a cluster of one node, which has no other node to wait for.
 func TestSingleNodeRestart(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSingleNodeRestart)
+}
+
+func testSingleNodeRestart(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.RejoinWait = 10 * time.Minute
@@ -154,7 +160,10 @@ func TestSingleNodeRestart(t *testing.T) {
 // TestDuplicateNameIsRejected starts a second node with the name of a running one. It fails during
 // or just after its start, and the first node does not list it as a failed member.
 func TestDuplicateNameIsRejected(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDuplicateNameIsRejected)
+}
+
+func testDuplicateNameIsRejected(t *testing.T) {
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)
@@ -186,7 +195,10 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 // TestBootstrapJoinsExistingCluster starts a node that expects to form a new cluster with members of
 // a running one. It joins that cluster instead.
 func TestBootstrapJoinsExistingCluster(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testBootstrapJoinsExistingCluster)
+}
+
+func testBootstrapJoinsExistingCluster(t *testing.T) {
 	cfg := testConfig(t)
 	l := startLocal(t, 3, cfg)
 	countUp(t, l.Node("n1"), "page")
@@ -224,7 +236,10 @@ func TestWaitingNodeNamesOtherExpectations(t *testing.T) {
 
 // The first tick of these nodes comes before gossip has an answer.
 func TestLoneFounderLooksForAClusterFirst(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testLoneFounderLooksForAClusterFirst)
+}
+
+func testLoneFounderLooksForAClusterFirst(t *testing.T) {
 	first := startNode(t, testConfig(t))
 	await(t, "the node to be ready", first.Ready())
 	want := first.store.ClusterID()
@@ -245,7 +260,10 @@ func TestLoneFounderLooksForAClusterFirst(t *testing.T) {
 // TestNamesAndAddressesChange restarts a node with another name and other ports. Its identity is in
 // its directory and stays the same.
 func TestNamesAndAddressesChange(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testNamesAndAddressesChange)
+}
+
+func testNamesAndAddressesChange(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
@@ -279,7 +297,10 @@ func TestNamesAndAddressesChange(t *testing.T) {
 // TestRejectedNameIsNotKept starts a node with the name of another one by mistake. Without a
 // configured name it then has its old name again, even if its directory has the wrong one.
 func TestRejectedNameIsNotKept(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRejectedNameIsNotKept)
+}
+
+func testRejectedNameIsNotKept(t *testing.T) {
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)
@@ -327,7 +348,10 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 // name, with another one, and with a higher boot number. The original keeps running.
 func TestCopiedDirectoryIsRejected(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testCopiedDirectoryIsRejected)
+}
+
+func testCopiedDirectoryIsRejected(t *testing.T) {
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)

@@ -12,7 +12,10 @@ import (
 )
 
 func TestFullTopicShowsInStatusAndMetrics(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFullTopicShowsInStatusAndMetrics)
+}
+
+func testFullTopicShowsInStatusAndMetrics(t *testing.T) {
 	n := startNeighbors(t, func(*Config) {})
 	await := func(word, reason string, full, lag int) {
 		t.Helper()
@@ -36,7 +39,10 @@ func TestFullTopicShowsInStatusAndMetrics(t *testing.T) {
 }
 
 func TestInspectNamesRelations(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testInspectNamesRelations)
+}
+
+func testInspectNamesRelations(t *testing.T) {
 	n := startNeighbors(t, func(*Config) {})
 	n.do("parent", "subscribe")
 	for i := range 101 {

@@ -134,8 +134,7 @@ func (n *neighbors) awaitTopic(want apitypes.TopicView) (view apitypes.TopicsVie
 func TestSubscriberDelaysNoOther(t *testing.T) {
 	t.Parallel()
 	for _, laggard := range []string{"deaf", "nervous", "slow"} {
-		t.Run(laggard, func(t *testing.T) {
-			t.Parallel()
+		runInVirtualTime(t, laggard, func(t *testing.T) {
 			n := startNeighbors(t, func(cfg *Config) { cfg.Partitions, cfg.ReplicaLimits.SendWindow = 1, 8 })
 			n.do(laggard, "subscribe")
 			n.do("keen", "subscribe")
@@ -167,7 +166,10 @@ func (n *neighbors) awaitFailing(want uint64) {
 }
 
 func TestDiscardingAllIncludesTheLagOfASubscriber(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDiscardingAllIncludesTheLagOfASubscriber)
+}
+
+func testDiscardingAllIncludesTheLagOfASubscriber(t *testing.T) {
 	n := startNeighbors(t, func(*Config) {})
 	n.do("deaf", "subscribe")
 	n.do("crier", "publish a b LOUD c d LOUD e")
@@ -185,7 +187,10 @@ func TestDiscardingAllIncludesTheLagOfASubscriber(t *testing.T) {
 
 // The erased actors are in another partition than the topic.
 func TestErasureReachesTopics(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testErasureReachesTopics)
+}
+
+func testErasureReachesTopics(t *testing.T) {
 	n := startNeighbors(t, func(*Config) {})
 	away := func(key string) string {
 		for ring.Partition("person", key, 2) == ring.Partition(protocol.TopicKind, street.String(), 2) {
@@ -224,7 +229,10 @@ func TestErasureReachesTopics(t *testing.T) {
 }
 
 func TestTraceOfAnAskAndATopic(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTraceOfAnAskAndATopic)
+}
+
+func testTraceOfAnAskAndATopic(t *testing.T) {
 	traces := receiveTraces(t)
 	n := startNeighbors(t, func(cfg *Config) { cfg.TraceEndpoint, cfg.TraceSample = traces.server.URL, 1 })
 	n.do("keen", "subscribe")

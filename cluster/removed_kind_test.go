@@ -17,7 +17,10 @@ import (
 // the release's own backup, listed and deleted.
 func TestRemovedKind(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRemovedKind)
+}
+
+func testRemovedKind(t *testing.T) {
 	type number = *wrapperspb.Int64Value
 	take := actors.NewCommand[number, number]("parcel", "Take")
 	parcel := actors.Define("parcel", actors.Version(2), actors.On(take, func(tx *actors.Tx[number], m number) (number, error) {

@@ -11,12 +11,16 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // TestNodesGetNewCertificatesFromTheCA changes the CA on the node that has its key. The other
 // node has no files from an operator.
 func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testNodesGetNewCertificatesFromTheCA)
+}
+
+func testNodesGetNewCertificatesFromTheCA(t *testing.T) {
 	home := t.TempDir()
 	ca, err := certs.Create(home, certs.Options{})
 	if err != nil {
@@ -76,7 +80,9 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 
 	// A client may see the CAs, but gets no certificate.
 	app := issue(t, ca, certs.ClientOwner, "n2")
-	stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: app.source.Config(), DisableKeepAlives: true}}
+	stranger := &http.Client{Transport: &http.Transport{
+		DialContext: sched.Dial, TLSClientConfig: app.source.Config(), DisableKeepAlives: true,
+	}}
 	request, _, err := certs.Request("n2")
 	if err != nil {
 		t.Fatal(err)

@@ -119,7 +119,10 @@ func backupOf(t *testing.T, l *Local) string {
 
 // A client uses one session ID for all partitions, so a merge can't tell its requests apart.
 func TestRetriesAfterAMergeDoNotRun(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRetriesAfterAMergeDoNotRun)
+}
+
+func testRetriesAfterAMergeDoNotRun(t *testing.T) {
 	start := func(partitions int) *Local {
 		cfg := testConfig(t)
 		cfg.Partitions = partitions
@@ -169,7 +172,10 @@ func changeWork(t *testing.T, l *Local, path, classes string) {
 // Each class is resumed while the other one is due. Once its work has run, the other would have.
 func TestPausedRestoreOfWorkflows(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testPausedRestoreOfWorkflows)
+}
+
+func testPausedRestoreOfWorkflows(t *testing.T) {
 	e := startChores(t, nil)
 	e.start("task")
 	id := await(t, "the first attempt", e.attempts)
@@ -223,7 +229,10 @@ func TestPausedRestoreOfWorkflows(t *testing.T) {
 
 func TestSubscriptionsInOtherPartitions(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testSubscriptionsInOtherPartitions)
+}
+
+func testSubscriptionsInOtherPartitions(t *testing.T) {
 	start := func(partitions int) subscriber {
 		return startSubscriber(t, func(c *Config) { c.Partitions = partitions })
 	}

@@ -100,7 +100,10 @@ func digestTimers(t *testing.T, l *Local) string {
 // upgrade and its rollback, until a release removes it.
 func TestDeclaredSchedule(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testDeclaredSchedule)
+}
+
+func testDeclaredSchedule(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.Behaviors = []*actors.Behavior{digestEvery(digestPeriod, "old")}
@@ -136,7 +139,10 @@ func TestDeclaredSchedule(t *testing.T) {
 // that a first call had set.
 func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testDeclaredScheduleSucceedsTimer)
+}
+
+func testDeclaredScheduleSucceedsTimer(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	cfg.Behaviors = []*actors.Behavior{digest()}
@@ -164,7 +170,10 @@ func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
 // A new cluster takes a backup as long as none of its schedules has run, and continues the backup's.
 func TestRestoreWithDeclaredSchedules(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRestoreWithDeclaredSchedules)
+}
+
+func testRestoreWithDeclaredSchedules(t *testing.T) {
 	start := func(b *actors.Behavior, awaitRestore bool) *Local {
 		cfg := testConfig(t)
 		cfg.Behaviors, cfg.AwaitRestore = []*actors.Behavior{b}, awaitRestore

@@ -73,7 +73,10 @@ func (a *authority) node(name string) *tls.Config {
 }
 
 func TestCertificateIsForANameOrAnID(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testCertificateIsForANameOrAnID)
+}
+
+func testCertificateIsForANameOrAnID(t *testing.T) {
 	_, cert := newAuthority(t).issue(&x509.Certificate{SerialNumber: big.NewInt(3), DNSNames: []string{"ada", "B"}})
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const textEvent = "google.protobuf.StringValue"
@@ -127,7 +128,7 @@ type socketMessage struct {
 
 func dialSocket(t testing.TB, address string) net.Conn {
 	t.Helper()
-	conn, _, _, err := ws.Dial(t.Context(), "ws://"+address+apitypes.SocketPath)
+	conn, _, _, err := ws.Dialer{NetDial: sched.Dial}.Dial(t.Context(), "ws://"+address+apitypes.SocketPath)
 	if err != nil {
 		t.Fatal(err)
 	}

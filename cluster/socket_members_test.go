@@ -16,7 +16,10 @@ import (
 )
 
 func TestMembersLeaveWithTheirReasons(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMembersLeaveWithTheirReasons)
+}
+
+func testMembersLeaveWithTheirReasons(t *testing.T) {
 	s := startLounges(t, 1, time.Second, nil)
 	log := ""
 	for i, tc := range []struct {
@@ -57,7 +60,10 @@ func TestMembersLeaveWithTheirReasons(t *testing.T) {
 }
 
 func TestSilentMemberLeaves(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSilentMemberLeaves)
+}
+
+func testSilentMemberLeaves(t *testing.T) {
 	s := startLounges(t, 1, time.Second, func(cfg *Config) { cfg.APILimits.Heartbeat = 3 * time.Second })
 	sk := &testSocket{t: t, conn: dialSocket(t, s.Addrs()[0])}
 	sk.send(`{"type":"hello","token":"admin"}`)
@@ -67,7 +73,10 @@ func TestSilentMemberLeaves(t *testing.T) {
 
 func TestMembersOutlastTheirNodes(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testMembersOutlastTheirNodes)
+}
+
+func testMembersOutlastTheirNodes(t *testing.T) {
 	s := startLounges(t, 3, 10*time.Second, nil)
 	first := s.guest("n1", "ann")
 	replaced := first.join(`"attempt":1`)
@@ -89,7 +98,10 @@ func TestMembersOutlastTheirNodes(t *testing.T) {
 }
 
 func TestBroadcastsFollowTheRights(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testBroadcastsFollowTheRights)
+}
+
+func testBroadcastsFollowTheRights(t *testing.T) {
 	s := startLounges(t, 2, time.Minute, nil)
 	ann := s.guest("n1", `"änn"`)
 	bob := s.guest("n2", "bob")
@@ -128,7 +140,10 @@ func TestBroadcastsFollowTheRights(t *testing.T) {
 // The log of a lease's partition has the keys of its holders, also after they have released it.
 func TestErasureReachesLeases(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testErasureReachesLeases)
+}
+
+func testErasureReachesLeases(t *testing.T) {
 	for _, stays := range []bool{true, false} {
 		e := startEraser(t, 1, func(cfg *Config) {
 			cfg.Behaviors = append(cfg.Behaviors, lounge(time.Second))
@@ -156,7 +171,10 @@ func TestErasureReachesLeases(t *testing.T) {
 }
 
 func TestReturningMembersLeaveClusterEmptyForRestore(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReturningMembersLeaveClusterEmptyForRestore)
+}
+
+func testReturningMembersLeaveClusterEmptyForRestore(t *testing.T) {
 	sk := startLounges(t, 1, time.Second, func(cfg *Config) { cfg.AwaitRestore = true }).guest("n1", "ann")
 	sk.expect(sk.request("join", "lounge/eu/1", `"resume":true`), `"code":"unavailable","message":"nobody can join until`)
 }

@@ -19,7 +19,10 @@ import (
 )
 
 func TestSocketCallsAndLiveQueries(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSocketCallsAndLiveQueries)
+}
+
+func testSocketCallsAndLiveQueries(t *testing.T) {
 	s := startLounges(t, 1, time.Second, nil)
 	sk := s.guest("n1", "ann")
 	live := sk.request("live", "diary/ann", `"method":"Read"`)
@@ -63,7 +66,10 @@ func TestSocketCallsAndLiveQueries(t *testing.T) {
 }
 
 func TestSocketEndsWithItsTicketUnlessRenewed(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSocketEndsWithItsTicketUnlessRenewed)
+}
+
+func testSocketEndsWithItsTicketUnlessRenewed(t *testing.T) {
 	s := startLounges(t, 1, time.Second, nil)
 	renewed := openSocket(t, s.Addrs()[0])
 	expiring := openSocket(t, s.Addrs()[0])
@@ -74,7 +80,10 @@ func TestSocketEndsWithItsTicketUnlessRenewed(t *testing.T) {
 }
 
 func TestGrantsKeepKindsApart(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testGrantsKeepKindsApart)
+}
+
+func testGrantsKeepKindsApart(t *testing.T) {
 	s := startLounges(t, 1, time.Second, nil)
 	for _, key := range []string{"ann", "bob", "eu%2F1"} {
 		s.expect("admin", httpRequest("POST /v1/actors/diary/"+key+"/Write", `"x"`), http.StatusOK, "")
@@ -140,7 +149,10 @@ func TestSocketEventsResumeInOrder(t *testing.T) {
 }
 
 func TestSocketRefusesBadClients(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSocketRefusesBadClients)
+}
+
+func testSocketRefusesBadClients(t *testing.T) {
 	s := startLounges(t, 1, time.Second, func(cfg *Config) { cfg.APILimits.UserStreams = 2 })
 	for first, want := range map[string]string{
 		`{"type":"hello"}`: "unauthenticated", `{"type":"hello","token":"admin","session":"1"}`: "generate a random text",

@@ -70,7 +70,10 @@ func awaitSample(t *testing.T, n *Node, sample string) {
 }
 
 func TestMetricsOfTasks(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMetricsOfTasks)
+}
+
+func testMetricsOfTasks(t *testing.T) {
 	release := make(chan struct{})
 	n := startExport(t, release)
 	close(release)
@@ -80,7 +83,10 @@ func TestMetricsOfTasks(t *testing.T) {
 }
 
 func TestContextEndsTheWaitForTasks(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testContextEndsTheWaitForTasks)
+}
+
+func testContextEndsTheWaitForTasks(t *testing.T) {
 	if err := startExport(t, nil).Stop(within(t, 200*time.Millisecond)); err != nil {
 		t.Error(err)
 	}
@@ -93,8 +99,7 @@ func TestClosingNodeInterruptsItsTasks(t *testing.T) {
 		"killed":      func(_ *testing.T, n *Node) error { return n.Kill() },
 		"out of time": func(t *testing.T, n *Node) error { return n.Stop(within(t, 50*time.Millisecond)) },
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInVirtualTime(t, name, func(t *testing.T) {
 			ended := make(chan string, 2)
 			started := make(chan struct{})
 			interrupted := make(chan error, 1)
@@ -133,7 +138,10 @@ func TestClosingNodeInterruptsItsTasks(t *testing.T) {
 }
 
 func TestKillEndsTheWaitForTasks(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testKillEndsTheWaitForTasks)
+}
+
+func testKillEndsTheWaitForTasks(t *testing.T) {
 	n := startExport(t, nil)
 	stopped := make(chan struct{})
 	revision := n.history.Revision()

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // subscribeIdle gives a node a subscription without events, and waits for its metrics.
@@ -34,10 +35,13 @@ func subscribeIdle(t *testing.T, n *Node) {
 }
 
 func TestStoppedSubscriptionsRaiseAlerts(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testStoppedSubscriptionsRaiseAlerts)
+}
+
+func testStoppedSubscriptionsRaiseAlerts(t *testing.T) {
 	var status atomic.Int64
 	status.Store(http.StatusGone)
-	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
+	endpoint := testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
 	defer endpoint.Close()
 	s := startSubscriber(t, nil)
 	s.request(http.MethodPost, delivery.Path+"/create?name=chat", `{"kind":"room","url":"`+endpoint.URL+`"}`, http.StatusOK)

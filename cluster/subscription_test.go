@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // inbox is an endpoint. It redirects the events of one room, which must count as a failure.
@@ -38,7 +39,7 @@ type inbox struct {
 
 func newInbox(t *testing.T) *inbox {
 	in := &inbox{secret: webhook.NewSecret(), texts: map[string]string{}}
-	in.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	in.Server = testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var post struct{ Text string }
 		e, err := webhook.Receive(r, in.secret)
 		in.mu.Lock()
@@ -173,7 +174,10 @@ func (s subscriber) restored() subscriber {
 }
 
 func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFailingEventBlocksOnlyItsActor)
+}
+
+func testFailingEventBlocksOnlyItsActor(t *testing.T) {
 	in := newInbox(t)
 	s := startSubscriber(t, nil)
 	s.post("good", "0") // before the subscription
@@ -212,7 +216,10 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 
 func TestRestoredSubscriptionContinues(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRestoredSubscriptionContinues)
+}
+
+func testRestoredSubscriptionContinues(t *testing.T) {
 	in := newInbox(t)
 	s := startSubscriber(t, nil)
 	s.create(in, http.StatusOK)
@@ -239,7 +246,10 @@ func TestRestoredSubscriptionContinues(t *testing.T) {
 }
 
 func TestExpiredEventsAreReported(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testExpiredEventsAreReported)
+}
+
+func testExpiredEventsAreReported(t *testing.T) {
 	in := newInbox(t)
 	s := startSubscriber(t, func(c *Config) { c.ReplicaLimits.EventsKept = 3 })
 	s.create(in, http.StatusOK)
@@ -259,7 +269,10 @@ func TestExpiredEventsAreReported(t *testing.T) {
 }
 
 func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSubscriptionsNeedFinalizedUpgrade)
+}
+
+func testSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
 	in := newInbox(t)
 	s := startSubscriber(t, nil)
 	old := startSubscriber(t, func(c *Config) { c.level = new(uint32(ring.FirstLevel)) })
@@ -273,7 +286,10 @@ func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
 }
 
 func TestSubscriptionRoutes(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testSubscriptionRoutes)
+}
+
+func testSubscriptionRoutes(t *testing.T) {
 	in := newInbox(t)
 	s := startSubscriber(t, nil)
 	shown := s.create(in, http.StatusOK) + s.create(in, http.StatusUnprocessableEntity)

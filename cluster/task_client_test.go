@@ -75,7 +75,10 @@ func wantErrand(t *testing.T, n *Node, c actors.Command[*emptypb.Empty, *emptypb
 
 // A task needs no credentials where clients do, and has no more rights over internal commands.
 func TestTaskClientUnderAccessControl(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTaskClientUnderAccessControl)
+}
+
+func testTaskClientUnderAccessControl(t *testing.T) {
 	ended := make(chan string, 1)
 	cfg := testConfig(t)
 	cfg.Name = "n1"
@@ -106,6 +109,10 @@ func TestTaskClientUnderAccessControl(t *testing.T) {
 // A task that finishes on a stopping node can still call actors.
 func TestTaskClientOnAStoppingNode(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTaskClientOnAStoppingNode)
+}
+
+func testTaskClientOnAStoppingNode(t *testing.T) {
 	ended := make(chan string, 1)
 	started := make(chan struct{}, 2)
 	moved := make(chan struct{})
@@ -145,7 +152,10 @@ func TestTaskClientOnAStoppingNode(t *testing.T) {
 
 // Before level 3, handlers get the errors of tasks, but nothing new is stored.
 func TestFailuresBeforeLevel3(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testFailuresBeforeLevel3)
+}
+
+func testFailuresBeforeLevel3(t *testing.T) {
 	ended := make(chan string, 1)
 	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.Level2))
@@ -166,7 +176,10 @@ func TestFailuresBeforeLevel3(t *testing.T) {
 }
 
 func TestTaskPanicIsLoggedWithItsStack(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTaskPanicIsLoggedWithItsStack)
+}
+
+func testTaskPanicIsLoggedWithItsStack(t *testing.T) {
 	ended := make(chan string, 1)
 	cfg := testConfig(t)
 	path := filepath.Join(t.TempDir(), "log")

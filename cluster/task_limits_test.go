@@ -18,7 +18,10 @@ type nesting = *wrapperspb.Int32Value
 
 // The outer tasks take all slots of their name, and wait for runs that need a task of the same name.
 func TestTasksThatWaitForTasksFinish(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTasksThatWaitForTasksFinish)
+}
+
+func testTasksThatWaitForTasksFinish(t *testing.T) {
 	flow := workflow.New[nesting, nesting]("nest")
 	task := actors.NewTask[nesting, nesting]("nest", "Inner")
 	cfg := testConfig(t)
@@ -52,7 +55,10 @@ func TestTasksThatWaitForTasksFinish(t *testing.T) {
 
 func TestStatusNamesStuckTasks(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testStatusNamesStuckTasks)
+}
+
+func testStatusNamesStuckTasks(t *testing.T) {
 	flow := workflow.New[nesting, nesting]("hang")
 	task := actors.NewTask[nesting, nesting]("hang", "Forever")
 	cfg := testConfig(t)

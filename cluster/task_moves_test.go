@@ -63,6 +63,10 @@ func awaitNotes(t *testing.T, n *Node, key, text string) (notes string) {
 // first node is removed from it.
 func TestTasksFinishOnARemovedNode(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTasksFinishOnARemovedNode)
+}
+
+func testTasksFinishOnARemovedNode(t *testing.T) {
 	const tasks, resultBytes = 24, 1 << 20
 	var reports sync.Map
 	finish := make(chan struct{})
@@ -122,6 +126,10 @@ func TestTasksFinishOnARemovedNode(t *testing.T) {
 // A restored task keeps its ID, its attempts, its failures and its checkpoint.
 func TestRestoredTaskResumes(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testRestoredTaskResumes)
+}
+
+func testRestoredTaskResumes(t *testing.T) {
 	ids := make(chan string, 8)
 	cfg := testConfig(t)
 	policy := actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}

@@ -7,14 +7,18 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 func TestHistoryHasOutagesAtEveryNode(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testHistoryHasOutagesAtEveryNode)
+}
+
+func testHistoryHasOutagesAtEveryNode(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
-	peers := api.Peers{Transport: &http.Transport{DisableKeepAlives: true}}
+	peers := api.Peers{Transport: &http.Transport{DialContext: sched.Dial, DisableKeepAlives: true}}
 	await := func(at, query string, types ...string) (view api.TimelineView) {
 		t.Helper()
 		waitFor(t, at+" has "+strings.Join(types, ", "), func() bool {

@@ -25,7 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
-	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,7 +42,7 @@ type traceReceiver struct {
 func receiveTraces(t *testing.T) *traceReceiver {
 	t.Helper()
 	r := &traceReceiver{spans: map[string]*otlp.Span{}, nodes: map[string]string{}}
-	r.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	r.server = testnodes.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, err := io.ReadAll(req.Body)
 		var export otlpcollector.ExportTraceServiceRequest
 		if err == nil {
@@ -156,7 +156,10 @@ func settledMasters(n *Node) bool {
 // One request is one trace: from the client over two nodes, and through a send, a timer and a
 // task.
 func TestTraceOfARequest(t *testing.T) {
-	defer testkit.NoLeaks(t)()
+	inVirtualTime(t, testTraceOfARequest)
+}
+
+func testTraceOfARequest(t *testing.T) {
 	traces := receiveTraces(t)
 	done := make(chan string, 3)
 	defer traces.server.Close()
@@ -239,6 +242,10 @@ func TestTraceOfARequest(t *testing.T) {
 
 // HTTP requests continue the trace of their caller. The response and the node's log have its ID.
 func TestTraceHeaders(t *testing.T) {
+	inVirtualTime(t, testTraceHeaders)
+}
+
+func testTraceHeaders(t *testing.T) {
 	const id = "0af7651916cd43dd8448eb211c80319c"
 	traces := receiveTraces(t)
 	var log lockedBuffer

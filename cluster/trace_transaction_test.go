@@ -16,7 +16,10 @@ import (
 // A transaction is one trace, in which each turn is the child of the turn before it. The span of a turn that an error
 // has aborted says so.
 func TestTraceOfATransaction(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTraceOfATransaction)
+}
+
+func testTraceOfATransaction(t *testing.T) {
 	type tx = *actors.Tx[*emptypb.Empty]
 	swap := actors.NewCommand[*wrapperspb.BoolValue, *emptypb.Empty]("trader", "Swap")
 	take := actors.NewCommand[*wrapperspb.BoolValue, *emptypb.Empty]("trader", "Take")

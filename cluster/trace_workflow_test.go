@@ -147,6 +147,10 @@ func (r *traceReceiver) stepAbove(s *otlp.Span) *otlp.Span {
 // not traced.
 func TestTraceOfAWorkflow(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTraceOfAWorkflow)
+}
+
+func testTraceOfAWorkflow(t *testing.T) {
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 3, traces)
 	untraced := l.Nodes()[0].Client()
@@ -234,6 +238,10 @@ func TestTraceOfAWorkflow(t *testing.T) {
 // A run that loops forever leaves its trace, and one whose start is not traced has no spans.
 func TestTraceOfAWorkflowEnds(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testTraceOfAWorkflowEnds)
+}
+
+func testTraceOfAWorkflowEnds(t *testing.T) {
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 1, traces)
 	untraced := l.Nodes()[0].Client()

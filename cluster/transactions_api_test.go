@@ -26,6 +26,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -86,7 +87,10 @@ func tallyKeys(n int) (keys []string) {
 
 // Users get the same answers from a cluster, over a link or in its process, as from actorstest.
 func TestTransactionsAsInMemory(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTransactionsAsInMemory)
+}
+
+func testTransactionsAsInMemory(t *testing.T) {
 	s := startSite(t, 3, func(c *Config) { c.Behaviors = append(c.Behaviors, tallies()...) })
 	link := s.dial("admin")
 	memory := actorstest.New(t, tallies()...)
@@ -174,7 +178,10 @@ const togetherRPC = "/ringmaster.batch.BatchService/ReadTogether"
 
 // While accounts pay each other, readers see the right total in every protocol.
 func TestReadTogetherInEveryProtocol(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReadTogetherInEveryProtocol)
+}
+
+func testReadTogetherInEveryProtocol(t *testing.T) {
 	s := startSite(t, 3, func(c *Config) { c.Behaviors = append(c.Behaviors, bank.Behavior()) })
 	ctx := within(t, patience)
 	link := s.dial("admin")
@@ -186,7 +193,7 @@ func TestReadTogetherInEveryProtocol(t *testing.T) {
 		request.Calls = append(request.Calls, &batchpb.Call{Kind: "account", Key: key, Method: "Balance"})
 		queries = append(queries, fmt.Sprintf(`{"kind":"account","key":%q,"method":"Balance"}`, key))
 	}
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := &http.Transport{DialContext: sched.Dial, Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	grpc := connect.NewClient[batchpb.ReadTogetherRequest, batchpb.ReadTogetherResponse](
@@ -252,7 +259,10 @@ func togetherRequest(queries ...string) siteRequest {
 }
 
 func TestReadTogetherChecksEachQuery(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReadTogetherChecksEachQuery)
+}
+
+func testReadTogetherChecksEachQuery(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.Behaviors = append(c.Behaviors, tallies()...) })
 	query := func(key, method, more string) string {
 		return fmt.Sprintf(`{"kind":"diary","key":%q,"method":%q,"request":""%s}`, key, method, more)
@@ -308,7 +318,10 @@ func TestReadTogetherChecksEachQuery(t *testing.T) {
 // Reads count toward an end user's rate, but even the largest fits.
 func TestReadTogetherWithinTheRate(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testReadTogetherWithinTheRate)
+}
+
+func testReadTogetherWithinTheRate(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.APILimits.UserRate = 1 })
 	alice := s.login("alice", nil)
 	read := togetherRequest(slices.Repeat([]string{`{"kind":"diary","key":"alice","method":"Read","request":""}`}, 100)...)
@@ -318,7 +331,10 @@ func TestReadTogetherWithinTheRate(t *testing.T) {
 
 func TestTransactionsNeedLevel4(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testTransactionsNeedLevel4)
+}
+
+func testTransactionsNeedLevel4(t *testing.T) {
 	level := uint32(ring.Level3)
 	s := startSite(t, 3, func(c *Config) {
 		c.Behaviors = append(c.Behaviors, tallies()...)

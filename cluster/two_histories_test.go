@@ -23,7 +23,6 @@ type machines struct {
 }
 
 func startMachines(t *testing.T) *machines {
-	t.Parallel()
 	m := &machines{startEraser(t, 3, func(cfg *Config) { cfg.Behaviors = testConfig(t).Behaviors }), t.TempDir()}
 	m.wantCount("n1", "common", 1)
 	(&vault{t: t}).until("every replica has the write", func() string { return lagging(m.Local, t) })
@@ -130,6 +129,10 @@ func (m *machines) giveUp(names ...string) {
 
 func TestOperatorKeepsTheNewWrites(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testOperatorKeepsTheNewWrites)
+}
+
+func testOperatorKeepsTheNewWrites(t *testing.T) {
 	m := startMachines(t)
 	m.stopWithTwoHistories()
 	// A service manager's restart decides nothing.
@@ -150,6 +153,10 @@ func TestOperatorKeepsTheNewWrites(t *testing.T) {
 
 func TestOperatorKeepsTheNewerDisk(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testOperatorKeepsTheNewerDisk)
+}
+
+func testOperatorKeepsTheNewerDisk(t *testing.T) {
 	m := startMachines(t)
 	m.stopWithTwoHistories()
 	m.giveUp("n1", "n2")
@@ -163,6 +170,10 @@ func TestOperatorKeepsTheNewerDisk(t *testing.T) {
 
 func TestWritesOfARemovedMajorityAreReported(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testWritesOfARemovedMajorityAreReported)
+}
+
+func testWritesOfARemovedMajorityAreReported(t *testing.T) {
 	m := startMachines(t)
 	m.must(m.Kill("n2", "n3"))
 	m.recoverFrom("n1")
@@ -187,7 +198,10 @@ func TestWritesOfARemovedMajorityAreReported(t *testing.T) {
 }
 
 func TestDivergedReplicaIsCopied(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDivergedReplicaIsCopied)
+}
+
+func testDivergedReplicaIsCopied(t *testing.T) {
 	m := startVirtualMachine(t, t.TempDir())
 	countUp(t, m.Node("n1"), "abandoned")
 	copied := make(chan struct{})

@@ -60,7 +60,10 @@ func aged(version uint64, alarm *atomic.Int64) *actors.Behavior {
 // takes part in elections.
 func TestMixedVersions(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testMixedVersions)
+}
+
+func testMixedVersions(t *testing.T) {
 	var alarm atomic.Int64
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{aged(1, &alarm)}

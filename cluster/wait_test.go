@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // within returns a context that ends when the test should have ended long ago.
@@ -31,4 +32,13 @@ func await[T any](t testing.TB, what string, c <-chan T) T {
 		t.Fatalf("%s: nothing happened within %v", what, patience)
 		panic("not reached")
 	}
+}
+
+// nextCall reports whether a load continues. In virtual time it pauses first: no lack of processors limits a load there, so
+// each second that a test waits would cost a thousand calls.
+func nextCall(ctx context.Context) bool {
+	if sched.VirtualNetwork() != nil {
+		return sched.Sleep(ctx, 10*time.Millisecond) == nil
+	}
+	return ctx.Err() == nil
 }

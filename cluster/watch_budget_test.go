@@ -11,7 +11,10 @@ import (
 )
 
 func TestPartitionLimitsBytesOfEvents(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testPartitionLimitsBytesOfEvents)
+}
+
+func testPartitionLimitsBytesOfEvents(t *testing.T) {
 	l, c := startFeed(t, 1)
 	ask := func(w *messages.WatchEvents) <-chan *messages.EventList {
 		w.Kind = "feed"

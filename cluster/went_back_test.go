@@ -87,8 +87,7 @@ func TestArchiveAfterADiskWentBack(t *testing.T) {
 	t.Parallel()
 	// Without tokens, the segments are the only evidence, as after a snapshot of a running machine.
 	for _, tokens := range []bool{true, false} {
-		t.Run(fmt.Sprint("tokens=", tokens), func(t *testing.T) {
-			t.Parallel()
+		runInVirtualTime(t, fmt.Sprint("tokens=", tokens), func(t *testing.T) {
 			m := startVirtualMachine(t, t.TempDir())
 			location := t.TempDir()
 			m.admin().good(m.admin().set(location, everySecond+`,"keep":1`))
@@ -173,7 +172,10 @@ func TestCloneOfAStoppedOriginalKeepsItsBackups(t *testing.T) {
 
 func TestWatchLearnsThatADiskWentBack(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testWatchLearnsThatADiskWentBack)
+}
+
+func testWatchLearnsThatADiskWentBack(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	defer cancel()
 	must := func(_ any, err error) {

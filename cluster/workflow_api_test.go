@@ -197,6 +197,10 @@ func (s *site) listRuns(query string) string {
 
 func TestPermissionsForRuns(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testPermissionsForRuns)
+}
+
+func testPermissionsForRuns(t *testing.T) {
 	s := startSite(t, 1, nil)
 	for name, grant := range map[string]access.Grant{
 		"viewer": {Roles: []string{"viewer"}}, "support": {Roles: []string{"viewer"}, ReadState: true},
@@ -260,6 +264,10 @@ func TestPermissionsForRuns(t *testing.T) {
 // Waits outlast their first poll and the loss of a node, and reach a workflow through a node that lacks it.
 func TestWaitsForRunsInACluster(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testWaitsForRunsInACluster)
+}
+
+func testWaitsForRunsInACluster(t *testing.T) {
 	const runs = 6
 	s := startSite(t, 3, nil)
 	var waits []<-chan string

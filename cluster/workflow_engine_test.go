@@ -125,8 +125,7 @@ func TestRunsOutliveAProgramWithoutTheirWorkflow(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	for _, discard := range []bool{false, true} {
-		t.Run(fmt.Sprint("discard=", discard), func(t *testing.T) {
-			t.Parallel()
+		runInVirtualTime(t, fmt.Sprint("discard=", discard), func(t *testing.T) {
 			e := startChores(t, nil)
 			e.start("task")
 			id := await(t, "the first attempt", e.attempts)
@@ -179,7 +178,10 @@ func (e *chores) repair() {
 
 func TestWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testWorkflowsWaitForAFinalizedUpgrade)
+}
+
+func testWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
 	old := uint32(ring.Level2)
 	e := startChores(t, &old)
 	e.open.Store(true)
@@ -204,7 +206,10 @@ func TestWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
 
 func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRestoredRunsContinueWithTheirTaskIDs)
+}
+
+func testRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 	e := startChores(t, nil)
 	path := filepath.Join(t.TempDir(), "backup")
 	e.start("task")
@@ -240,7 +245,10 @@ func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 // Each round starts a task with the label of the one that has just ended, while retries replace them.
 func TestRoundsAndRetriesReuseALabel(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testRoundsAndRetriesReuseALabel)
+}
+
+func testRoundsAndRetriesReuseALabel(t *testing.T) {
 	const rounds = 200
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{workflow.Define(chore, func(r *workflow.Run, in choreText) (choreText, error) {
@@ -268,7 +276,10 @@ func TestRoundsAndRetriesReuseALabel(t *testing.T) {
 // The engine aborts each turn that runs the function. A forced cancellation does not run it.
 func TestForceEndsARunWhoseFunctionHangs(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testForceEndsARunWhoseFunctionHangs)
+}
+
+func testForceEndsARunWhoseFunctionHangs(t *testing.T) {
 	cfg := testConfig(t)
 	release := make(chan struct{})
 	defer close(release)
@@ -294,7 +305,10 @@ func TestForceEndsARunWhoseFunctionHangs(t *testing.T) {
 
 // The query that waits for a run's end also says that the run is parked. That must not end a wait.
 func TestWaitOverHTTPOutlastsParking(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWaitOverHTTPOutlastsParking)
+}
+
+func testWaitOverHTTPOutlastsParking(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{panickyBehavior()}
 	e := &chores{Local: startLocal(t, 1, cfg), t: t}

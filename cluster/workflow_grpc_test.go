@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +24,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -35,7 +37,7 @@ type runClient struct {
 func startRunClient(t *testing.T) runClient {
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{reviewBehavior()}
-	conn, err := grpc.NewClient(startLocal(t, 1, cfg).Addrs()[0], grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := dialGRPC(startLocal(t, 1, cfg).Addrs()[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,6 +74,10 @@ func (c runClient) expect(ctx context.Context, method string, request proto.Mess
 
 func TestWorkflowsOverGRPC(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testWorkflowsOverGRPC)
+}
+
+func testWorkflowsOverGRPC(t *testing.T) {
 	c := startRunClient(t)
 	ctx := within(t, 2*patience)
 	if info := c.expect(ctx, "StartRun", c.start("a", "quick", time.Minute),
@@ -171,4 +177,9 @@ func (c runClient) checkReflection(ctx context.Context) {
 		len(files.GetFileDescriptorResponse().GetFileDescriptorProto()) == 0 {
 		c.t.Errorf("reflection: %v, %v", services, files)
 	}
+}
+
+func dialGRPC(address string) (*grpc.ClientConn, error) {
+	return grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) { return sched.Dial(ctx, "tcp", address) }))
 }

@@ -54,7 +54,10 @@ func (e *eraser) awaitRetrying(filter string) {
 
 func TestErasedRunLeavesNoItems(t *testing.T) {
 	testkit.Slow(t)
-	t.Parallel()
+	inVirtualTime(t, testErasedRunLeavesNoItems)
+}
+
+func testErasedRunLeavesNoItems(t *testing.T) {
 	e := startMailings(t)
 	ctx := t.Context()
 	client := e.Node("n1").Client()
@@ -85,7 +88,10 @@ func TestErasedRunLeavesNoItems(t *testing.T) {
 }
 
 func TestMapShowsItsItemsButNotItsWorkers(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMapShowsItsItemsButNotItsWorkers)
+}
+
+func testMapShowsItsItemsButNotItsWorkers(t *testing.T) {
 	e := startMailings(t)
 	ctx := t.Context()
 	client := e.Node("n1").Client()

@@ -20,7 +20,10 @@ func panickyBehavior() *actors.Behavior {
 }
 
 func TestMetricCountsParkedRuns(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMetricCountsParkedRuns)
+}
+
+func testMetricCountsParkedRuns(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, panickyBehavior())
 	n := startNode(t, cfg)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -50,6 +49,10 @@ func narratorBehavior(words <-chan string) *actors.Behavior {
 }
 
 func TestProgressInAllProtocols(t *testing.T) {
+	inVirtualTime(t, testProgressInAllProtocols)
+}
+
+func testProgressInAllProtocols(t *testing.T) {
 	const at = "GET /v1/workflows/narrator/a"
 	words := make(chan string, 1)
 	s := startSite(t, 1, func(cfg *Config) { cfg.Behaviors = append(cfg.Behaviors, narratorBehavior(words)) })
@@ -93,6 +96,10 @@ func TestProgressInAllProtocols(t *testing.T) {
 // A stream changes its live query with each page. The end of its ticket must reach the newest one.
 func TestProgressEndsWithItsTicket(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testProgressEndsWithItsTicket)
+}
+
+func testProgressEndsWithItsTicket(t *testing.T) {
 	words := make(chan string, 1)
 	s := startSite(t, 1, func(cfg *Config) { cfg.Behaviors = append(cfg.Behaviors, narratorBehavior(words)) })
 	words <- "word"
@@ -120,6 +127,10 @@ func (s *site) startNarrator() {
 // the input of the second round.
 func TestLargestTimelinePagePassesAllProtocols(t *testing.T) {
 	testkit.Slow(t)
+	inVirtualTime(t, testLargestTimelinePagePassesAllProtocols)
+}
+
+func testLargestTimelinePagePassesAllProtocols(t *testing.T) {
 	large := wrapperspb.String(strings.Repeat("x", workflow.MessageBytesMax-8))
 	run := func(r *workflow.Run, in diaryText) (diaryText, error) {
 		if in.GetValue() == "in" {
@@ -143,7 +154,7 @@ func TestLargestTimelinePagePassesAllProtocols(t *testing.T) {
 		if status, text := s.do("admin", siteRequest{line: "GET /v1/workflows/narrator/a/timeline", node: node}); len(text) < least {
 			t.Errorf("HTTP has passed %d %.500s", status, text)
 		}
-		conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conn, err := dialGRPC(addr)
 		s.must(err)
 		ctx := metadata.AppendToOutgoingContext(within(t, patience), "authorization", "Bearer admin")
 		page := &runpb.Timeline{}

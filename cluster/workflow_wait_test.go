@@ -13,7 +13,10 @@ import (
 
 // The master does not evaluate a wait after each step. It must still do so whenever the reply changes.
 func TestWaitSeesEachWayInWhichARunStops(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testWaitSeesEachWayInWhichARunStops)
+}
+
+func testWaitSeesEachWayInWhichARunStops(t *testing.T) {
 	order := workflow.NewSignal[choreText]("chore", "Order")
 	status := actors.NewQuery[*runpb.StatusRequest, *runpb.Info]("chore", "Status")
 	cfg := testConfig(t)

@@ -205,6 +205,7 @@ func TestBodyTimeoutIsNotCallTimeout(t *testing.T) {
 
 // A client that does not read its events does not block the shutdown.
 func TestUnreadWatchEnds(t *testing.T) {
+	t.Parallel()
 	large := make([]byte, 8<<20) // more than any buffer on the way
 	rand.NewChaCha8([32]byte{}).Read(large)
 	for _, protocol := range []string{"grpc", "connect"} {

@@ -232,6 +232,7 @@ func TestLinkLimitsCallsInFlight(t *testing.T) {
 
 // An invalid frame ends only its link, and the client gets the reason.
 func TestLinkEndsAfterInvalidFrames(t *testing.T) {
+	t.Parallel()
 	n := start(t)
 	frame := func(body string) []byte {
 		return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)

@@ -43,6 +43,7 @@ func (n *node) awaitValue(name string, want float64) {
 }
 
 func TestSilentConnectionsMakeRoomForNewOnes(t *testing.T) {
+	t.Parallel()
 	const clients, kept = 6, 2
 	n := startWithUsers(t, api.Limits{RequestBytes: 2 * (kept + 1) * 24 << 10, HeaderTimeout: time.Hour})
 	closed := make(chan struct{}, clients)
@@ -64,6 +65,7 @@ func TestSilentConnectionsMakeRoomForNewOnes(t *testing.T) {
 }
 
 func TestStalledRequestsMakeRoomForOthers(t *testing.T) {
+	t.Parallel()
 	const limit, requests, evicted = 1 << 20, 40, 8 // each counts for more than 32 KiB
 	for _, test := range []struct {
 		name, path, contentType, start string
@@ -205,6 +207,7 @@ func (l *testLink) sendAdds(count int) {
 }
 
 func TestStalledLinksCloseWhileMemoryIsShort(t *testing.T) {
+	t.Parallel()
 	const replies = 6000 // within the limit of one link, and more than its socket can buffer
 	n := start(t, func(c *api.Config) { c.Limits.CallBytes = 1 << 20 })
 	n.replyWith(4 << 10)
@@ -218,6 +221,7 @@ func TestStalledLinksCloseWhileMemoryIsShort(t *testing.T) {
 }
 
 func TestBurstOfRepliesToStalledLinksIsLimited(t *testing.T) {
+	t.Parallel()
 	// Each link gets 24 MiB, and all together may have 32.
 	const links, calls, replyBytes = 6, 8, 3 << 20
 	n := start(t, func(c *api.Config) { c.Limits.CallBytes = 2 << 20 })

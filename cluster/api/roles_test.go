@@ -270,6 +270,7 @@ func TestWatchEndsWithoutItsKind(t *testing.T) {
 }
 
 func TestHealthWatchNeedsNoToken(t *testing.T) {
+	t.Parallel()
 	var draining atomic.Bool
 	g := startGuarded(t)
 	g.engine.view = func(s *api.Status) { s.Draining = draining.Load() }

@@ -104,6 +104,7 @@ func TestReflection(t *testing.T) {
 }
 
 func TestReflectionStreamsAreLimited(t *testing.T) {
+	t.Parallel()
 	const limit = 128
 	n := start(t)
 	client := grpcreflect.NewClient(n.h2c(), "http://"+n.addr, connect.WithGRPC())

@@ -305,6 +305,7 @@ func TestHTTPStatusOfReplies(t *testing.T) {
 
 // If the engine never answers, a call ends at its timeout.
 func TestStuckEngine(t *testing.T) {
+	t.Parallel()
 	n := start(t)
 	n.engine.hold = func(*messages.Call, func(*messages.Reply)) bool { return true }
 	started := time.Now()

@@ -133,6 +133,7 @@ func TestOneUserCannotTakeAllMemoryOfCalls(t *testing.T) {
 }
 
 func TestStalledUploadsOfAUserAreLimited(t *testing.T) {
+	t.Parallel()
 	n := startWithUsers(t, api.Limits{UserRate: 10, UserStreams: 1, CallBytes: 4 << 20, BodyTimeout: time.Hour})
 	n.await("the limit of open requests", func() bool {
 		n.begin("alice", writePath, strings.Repeat(" ", 20_000), 1<<20)
@@ -196,6 +197,7 @@ func TestUnreadResponsesEnd(t *testing.T) {
 }
 
 func TestUserWhoReadsNothingIsRejected(t *testing.T) {
+	t.Parallel()
 	const rejected = "alice has unread replies"
 	limits := api.Limits{CallBytes: 8 << 20, WriteTimeout: time.Hour, UserRate: 1000}
 	t.Run("HTTP", func(t *testing.T) {
@@ -226,6 +228,7 @@ func TestUserWhoReadsNothingIsRejected(t *testing.T) {
 }
 
 func TestLiveQueriesPayForTheirConnections(t *testing.T) {
+	t.Parallel()
 	// Over HTTP/2, a live query counts for 48 KiB, and its connection for 32 KiB.
 	n := start(t, func(c *api.Config) { c.Limits.LiveQueries, c.Limits.LiveQueryHeap = 7, (32+3*48)<<10 })
 	shared := n.h2c()

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -109,6 +110,10 @@ func TestClientLearnsMembers(t *testing.T) {
 
 // Nodes are killed and restarted under load: no call fails or runs twice.
 func TestClientSurvivesNodes(t *testing.T) {
+	testnodes.InVirtualTime(t, testClientSurvivesNodes)
+}
+
+func testClientSurvivesNodes(t *testing.T) {
 	w := newFakeCluster(t, 3)
 	c := w.dial()
 	const callers, keys = 32, 8
@@ -161,6 +166,10 @@ func (c *Client) acks(acked *[8]atomic.Int64) (sum int64) {
 
 // The client retries refused calls, on another node if that helps.
 func TestClientRetries(t *testing.T) {
+	testnodes.InVirtualTime(t, testClientRetries)
+}
+
+func testClientRetries(t *testing.T) {
 	for _, refusal := range []*messages.Reply{
 		{Code: messages.Code_CODE_NOT_MASTER, MasterNode: "node-2"},
 		{Code: messages.Code_CODE_UNAVAILABLE, Message: "no master"},
@@ -221,7 +230,10 @@ func TestClientAnnouncesAlternatives(t *testing.T) {
 
 // A master that cannot serve gets no more attempts than the other nodes.
 func TestClientSpreadsRetries(t *testing.T) {
-	testkit.Slow(t)
+	testnodes.InVirtualTime(t, testClientSpreadsRetries)
+}
+
+func testClientSpreadsRetries(t *testing.T) {
 	w := newFakeCluster(t, 3)
 	c := w.dial()
 	awaitThat(t, "links", func() bool {
@@ -266,6 +278,10 @@ func TestClientFailsFast(t *testing.T) {
 // A call that no node accepted is unavailable. One that may have run has an unknown
 // outcome, which its request ID resolves.
 func TestClientReportsOutcomes(t *testing.T) {
+	testnodes.InVirtualTime(t, testClientReportsOutcomes)
+}
+
+func testClientReportsOutcomes(t *testing.T) {
 	w := newFakeCluster(t, 1)
 	c := w.dial()
 	w.nodes[0].on(func(*messages.Call) *messages.Reply {
@@ -407,6 +423,10 @@ func TestFailureWithAnIdempotencyKey(t *testing.T) {
 
 // The request ID of a call without a reply resolves its outcome.
 func TestOutcomeOfALostReply(t *testing.T) {
+	testnodes.InVirtualTime(t, testOutcomeOfALostReply)
+}
+
+func testOutcomeOfALostReply(t *testing.T) {
 	w := newFakeCluster(t, 1)
 	c := w.dial()
 	w.nodes[0].on(func(*messages.Call) *messages.Reply { return noReply })
@@ -432,6 +452,10 @@ func TestOutcomeOfALostReply(t *testing.T) {
 
 // A node that refuses a retry cannot speak for an attempt that another node accepted.
 func TestRefusalAfterLostAttempt(t *testing.T) {
+	testnodes.InVirtualTime(t, testRefusalAfterLostAttempt)
+}
+
+func testRefusalAfterLostAttempt(t *testing.T) {
 	for _, code := range []actors.Code{actors.CodeInvalid, actors.CodeNotFound, actors.CodeFailed} {
 		w := newFakeCluster(t, 1)
 		w.nodes[0].on(func(*messages.Call) *messages.Reply {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +66,7 @@ func newFakeCluster(t *testing.T, nodes int) *fakeCluster {
 	t.Helper()
 	w := &fakeCluster{t: t, states: map[actors.ActorID][]byte{}, sessions: map[string]*fakeSession{}}
 	for i := range nodes {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := sched.Listen("127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -144,7 +145,7 @@ func (n *fakeNode) stop() {
 // restart starts the node at its address.
 func (n *fakeNode) restart() {
 	n.cluster.t.Helper()
-	l, err := net.Listen("tcp", n.addr)
+	l, err := sched.Listen(n.addr)
 	if err != nil {
 		n.cluster.t.Fatal(err)
 	}

@@ -8,11 +8,16 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A client of a node in the same process has no connection and the same guarantees.
 func TestInProcessClient(t *testing.T) {
+	testnodes.InVirtualTime(t, testInProcessClient)
+}
+
+func testInProcessClient(t *testing.T) {
 	w := newFakeCluster(t, 1)
 	c := InProcess(w.nodes[0])
 	defer c.Close()

@@ -10,14 +10,20 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A node that hangs, as after SIGSTOP, does not block the client: its calls are retried on
 // other nodes, with the same request IDs.
 func TestClientLeavesHangingNodes(t *testing.T) {
+	testnodes.InVirtualTime(t, testClientLeavesHangingNodes)
+}
+
+func testClientLeavesHangingNodes(t *testing.T) {
 	w := newFakeCluster(t, 1)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := sched.Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,9 +4,15 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 func TestNameTakenByEstablishedNode(t *testing.T) {
+	testnodes.InVirtualTime(t, testNameTakenByEstablishedNode)
+}
+
+func testNameTakenByEstablishedNode(t *testing.T) {
 	n1 := startNode(t, "n1")
 	startNode(t, "n2", n1.Address())
 	n1.awaitKind(t, Joined, "n2")
@@ -29,6 +35,10 @@ func TestNameTakenByEstablishedNode(t *testing.T) {
 }
 
 func TestNameTakenBothNew(t *testing.T) {
+	testnodes.InVirtualTime(t, testNameTakenBothNew)
+}
+
+func testNameTakenBothNew(t *testing.T) {
 	high, a := newConfig("same")
 	low, b := newConfig("same")
 	high.NodeID, low.NodeID = "z", "y"
@@ -48,6 +58,10 @@ func TestNameTakenBothNew(t *testing.T) {
 // A replacement uses the name of a node that has just died, while gossip still reports
 // that node as alive.
 func TestNameOfDeadNodeIsFree(t *testing.T) {
+	testnodes.InVirtualTime(t, testNameOfDeadNodeIsFree)
+}
+
+func testNameOfDeadNodeIsFree(t *testing.T) {
 	n1 := startNode(t, "n1")
 	n2 := startNode(t, "n2")
 	n1.Join(n2.Address())
@@ -75,6 +89,10 @@ func TestNameOfDeadNodeIsFree(t *testing.T) {
 // TestOlderBootYields restarts a node where it reaches no other at first. When both
 // processes meet, the older one stops.
 func TestOlderBootYields(t *testing.T) {
+	testnodes.InVirtualTime(t, testOlderBootYields)
+}
+
+func testOlderBootYields(t *testing.T) {
 	n1 := startNode(t, "n1")
 	before := startNode(t, "n2", n1.Address())
 	n1.awaitKind(t, Joined, "n2")

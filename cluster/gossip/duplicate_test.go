@@ -3,11 +3,17 @@ package gossip
 import (
 	"errors"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // Copies of a node start next to it, with the same or a higher boot number. No other node
 // learns of them.
 func TestCopiedDirectoryIsRefused(t *testing.T) {
+	testnodes.InVirtualTime(t, testCopiedDirectoryIsRefused)
+}
+
+func testCopiedDirectoryIsRefused(t *testing.T) {
 	n1 := startNode(t, "n1")
 	c, n2 := newConfig("n2", n1.Address())
 	c.Boot = 2

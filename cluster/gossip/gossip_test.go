@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 func TestNodesFindEachOther(t *testing.T) {
@@ -53,6 +55,10 @@ func TestNodesFindEachOther(t *testing.T) {
 }
 
 func TestJoinInAnyOrder(t *testing.T) {
+	testnodes.InVirtualTime(t, testJoinInAnyOrder)
+}
+
+func testJoinInAnyOrder(t *testing.T) {
 	a := freeAddress(t)
 	b := freeAddress(t)
 	c1, n1 := newConfig("n1", a, b)
@@ -73,6 +79,10 @@ func TestJoinInAnyOrder(t *testing.T) {
 // A failed member that returns or leaves is no longer a problem, although no attempt to join
 // it succeeded.
 func TestProblemsOfSettledMembers(t *testing.T) {
+	testnodes.InVirtualTime(t, testProblemsOfSettledMembers)
+}
+
+func testProblemsOfSettledMembers(t *testing.T) {
 	var known atomic.Pointer[[]Known]
 	known.Store(&[]Known{{NodeID: "id-of-n2", GossipAddress: "127.0.0.1:1"}})
 	c, n1 := newConfig("n1")
@@ -84,6 +94,10 @@ func TestProblemsOfSettledMembers(t *testing.T) {
 }
 
 func TestNewBootAtAnotherAddress(t *testing.T) {
+	testnodes.InVirtualTime(t, testNewBootAtAnotherAddress)
+}
+
+func testNewBootAtAnotherAddress(t *testing.T) {
 	n1 := startNode(t, "n1")
 	n2 := startNode(t, "n2", n1.Address())
 	n1.awaitKind(t, Joined, "n2")
@@ -106,6 +120,10 @@ func TestNewBootAtAnotherAddress(t *testing.T) {
 }
 
 func TestSameBootReturns(t *testing.T) {
+	testnodes.InVirtualTime(t, testSameBootReturns)
+}
+
+func testSameBootReturns(t *testing.T) {
 	n1 := startNode(t, "n1")
 	c, n2 := newConfig("n2", n1.Address())
 	c.Bind = freeAddress(t)
@@ -120,6 +138,10 @@ func TestSameBootReturns(t *testing.T) {
 // A node that no node is configured to join is found again through Known, and through the
 // record of failed members.
 func TestSplitHeals(t *testing.T) {
+	testnodes.InVirtualTime(t, testSplitHeals)
+}
+
+func testSplitHeals(t *testing.T) {
 	n1 := startNode(t, "n1")
 	c, n2 := newConfig("n2", n1.Address())
 	n2.start(t, c)
@@ -141,6 +163,10 @@ func TestSplitHeals(t *testing.T) {
 }
 
 func TestUpdateMetaReachesOthers(t *testing.T) {
+	testnodes.InVirtualTime(t, testUpdateMetaReachesOthers)
+}
+
+func testUpdateMetaReachesOthers(t *testing.T) {
 	c1, n1 := newConfig("n1")
 	c2, n2 := newConfig("n2")
 	n1.cluster.Store("")
@@ -342,6 +368,10 @@ func TestInvalidStreams(t *testing.T) {
 // The whole cluster stops. No node remains to receive the last announcements, and this is
 // not an error.
 func TestAllNodesLeave(t *testing.T) {
+	testnodes.InVirtualTime(t, testAllNodesLeave)
+}
+
+func testAllNodesLeave(t *testing.T) {
 	n1 := startNode(t, "n1")
 	nodes := []*testNode{n1, startNode(t, "n2", n1.Address()), startNode(t, "n3", n1.Address())}
 	for _, n := range nodes {

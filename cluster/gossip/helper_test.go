@@ -2,12 +2,12 @@ package gossip
 
 import (
 	"fmt"
-	"net"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // deadline limits every wait in these tests, with a large margin.
@@ -110,7 +110,7 @@ func (n *testNode) sees(names ...string) bool {
 // freeAddress returns an address that was free a moment ago, for both TCP and UDP.
 func freeAddress(t testing.TB) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := sched.Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

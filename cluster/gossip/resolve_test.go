@@ -3,13 +3,14 @@ package gossip
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // hosts is a DNS server's content.
@@ -36,8 +37,12 @@ func (h *hosts) lookUp(_ context.Context, name string) ([]string, error) {
 // Three nodes know only one name, which stands for all of them, as in Kubernetes. It has no
 // address when they start, and its addresses change when a node moves.
 func TestOneNameForAllNodes(t *testing.T) {
+	testnodes.InVirtualTime(t, testOneNameForAllNodes)
+}
+
+func testOneNameForAllNodes(t *testing.T) {
 	dns := &hosts{ips: map[string][]string{}}
-	port := commonPort(t, "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5")
+	const port = "7422" // no other test in virtual time uses these hosts
 	start := func(name, ip string, boot uint64) *testNode {
 		c, n := newConfig(name, "ring.example:"+port)
 		c.Bind, c.Boot, c.lookUpHost = ip+":"+port, boot, dns.lookUp
@@ -62,28 +67,6 @@ func TestOneNameForAllNodes(t *testing.T) {
 	dns.set("ring.example", "127.0.0.2", "127.0.0.5")
 	n2 = start("n2", "127.0.0.5", 2)
 	until(t, "the moved node is alive", func() bool { return n1.sees("n1", "n2") && n2.sees("n1", "n2") })
-}
-
-// commonPort returns a port that was free a moment ago on several addresses.
-func commonPort(t *testing.T, ips ...string) string {
-	t.Helper()
-	for range 100 {
-		_, port, err := net.SplitHostPort(freeAddress(t))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.ContainsFunc(ips, func(ip string) bool {
-			l, err := net.Listen("tcp", net.JoinHostPort(ip, port))
-			if err != nil {
-				return true
-			}
-			return l.Close() != nil
-		}) {
-			return port
-		}
-	}
-	t.Fatal("no port is free on all addresses")
-	return ""
 }
 
 func TestNeededAddresses(t *testing.T) {

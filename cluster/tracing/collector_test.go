@@ -16,7 +16,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -36,6 +35,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -56,7 +56,7 @@ func newReceiver(t *testing.T) *receiver {
 	r := &receiver{requests: make(chan *service.ExportTraceServiceRequest, 10), headers: make(chan http.Header, 10)}
 	stock := grpc.NewServer()
 	service.RegisterTraceServiceServer(stock, r)
-	r.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+	r.server = testnodes.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		r.headers <- request.Header
 		if strings.HasPrefix(request.Header.Get("Content-Type"), "application/grpc") {
 			stock.ServeHTTP(w, request)
@@ -174,12 +174,14 @@ func export(t *testing.T, env string) (id []byte, log string) {
 	return id, written.String()
 }
 
-// forProtocols runs a test for each protocol, with a receiver that is not started yet.
+// forProtocols runs a test for each protocol, in virtual time, with a receiver that is not started yet.
 func forProtocols(t *testing.T, test func(t *testing.T, r *receiver, env string)) {
 	for _, protocol := range protocols {
 		t.Run(protocol, func(t *testing.T) {
-			r := newReceiver(t)
-			test(t, r, "OTLP_PROTOCOL="+protocol+" OTLP_ENDPOINT=http://"+r.server.Listener.Addr().String()+" ")
+			testnodes.InVirtualTime(t, func(t *testing.T) {
+				r := newReceiver(t)
+				test(t, r, "OTLP_PROTOCOL="+protocol+" OTLP_ENDPOINT=http://"+r.server.Listener.Addr().String()+" ")
+			})
 		})
 	}
 }
@@ -317,8 +319,8 @@ func TestCollectorWithCertificates(t *testing.T) {
 		r.server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, NextProtos: []string{"h2", "http/1.1"}}
 		r.server.StartTLS()
 		key, err := x509.MarshalPKCS8PrivateKey(r.server.TLS.Certificates[0].PrivateKey)
-		certFile := filepath.Join(t.TempDir(), "cert")
-		keyFile := filepath.Join(t.TempDir(), "key")
+		t.Chdir(t.TempDir()) // the variables can't have a path with a space
+		const certFile, keyFile = "cert", "key"
 		if err := errors.Join(err,
 			os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.server.Certificate().Raw}), 0o600),
 			os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600)); err != nil {
