@@ -77,8 +77,9 @@ type Reader struct {
 	// ready is closed when the node can serve for the first time.
 	ready     chan struct{}
 	readyOnce sync.Once
-	// nextSample is when Tick samples the loads next, and nextCheck when it checks again whether the node is ready.
-	nextSample, nextCheck time.Time
+	// nextSample is when Tick samples the loads next.
+	nextSample time.Time
+	checks     checkPacer
 }
 
 // New returns the reader of a node's status.
@@ -96,15 +97,16 @@ func (r *Reader) Tick(now time.Time) {
 	select {
 	case <-r.ready:
 	default:
-		if now.Before(r.nextCheck) {
+		// Each check asks the ring owner. When many nodes start together, checks at every tick would leave it no time to admit them.
+		if !r.checks.begin(now, protocol.Pause(len(r.cfg.Gossip.Members()))) {
 			return
 		}
-		// Each check asks the ring owner. When many nodes start together, checks at every tick would leave it no time to admit them.
-		r.nextCheck = now.Add(protocol.Pause(len(r.cfg.Gossip.Members())))
 		r.cfg.Engine.Status(func(s *node.Status) {
+			began := time.Now()
 			if len(r.combine(s).Unready()) == 0 {
 				r.readyOnce.Do(func() { close(r.ready) })
 			}
+			r.checks.end(time.Since(began))
 		})
 	}
 }
