@@ -5,7 +5,9 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strconv"
+	"syscall"
 )
 
 // This file reserves ports for tests and chaos runs, which may share a machine.
@@ -22,6 +24,12 @@ const (
 
 // ClaimPorts reserves a block of free loopback ports until release, and returns the first one.
 func ClaimPorts(ctx context.Context) (first int, release func(), err error) {
+	// A process that starts during a probe inherits its socket, and keeps the port busy until its exec. On macOS, package
+	// net takes this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	var lc net.ListenConfig
 	listen := func(port int) (net.Listener, error) {
 		return lc.Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(port))

@@ -1,7 +1,11 @@
 package machine
 
 import (
+	"net"
+	"os/exec"
+	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 )
@@ -31,6 +35,33 @@ func TestPortBlocksAreExclusive(t *testing.T) {
 	for i := range max(len(got)-1, 0) {
 		if got[i]+step > got[i+1] {
 			t.Errorf("the blocks from %d and from %d overlap", got[i], got[i+1])
+		}
+	}
+}
+
+func TestClaimedPortsAreFreeWhileProcessesStart(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("ClaimPorts holds back new processes only on Linux")
+	}
+	var starting sync.WaitGroup
+	t.Cleanup(starting.Wait)
+	starting.Go(func() {
+		for t.Context().Err() == nil {
+			exec.Command("true").Run()
+		}
+	})
+	for range 20 {
+		first, release, err := ClaimPorts(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(release)
+		for port := first + PortsPerBlock - 1; port >= first; port-- {
+			l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
+			if err != nil {
+				t.Fatal(err)
+			}
+			l.Close()
 		}
 	}
 }
