@@ -2,9 +2,11 @@ package cmd
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
@@ -154,6 +156,9 @@ func (a *app) configCheckCommand() *cobra.Command {
 			})
 			if err != nil {
 				return err
+			}
+			for i, p := range v.Problems {
+				v.Problems[i].Text = strings.TrimPrefix(p.Text, cluster.ErrConfig.Error()+": ")
 			}
 			names := func() (keys []string) {
 				for _, p := range v.Problems {

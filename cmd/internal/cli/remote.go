@@ -5,13 +5,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 )
 
+// DefaultAddr repeats cluster.DefaultListen. Importing that would link a whole node into the tests of every command.
+const DefaultAddr = "127.0.0.1:7420"
+
 // RemoteFlags adds the flags by which a command connects to a cluster. what describes --timeout.
 func RemoteFlags(c *cobra.Command, r *nodeapi.Remote, timeout time.Duration, what string) {
-	r.Addrs = []string{cluster.DefaultListen}
+	r.Addrs = []string{DefaultAddr}
 	c.Flags().Var(AddressesFlag(&r.Addrs, &r.HTTPS), "addr", "node addresses, tried in order")
 	c.Flags().StringVar(&r.CertsDir, "certs-dir", "", "directory with ca.crt, client.crt and client.key, for TLS")
 	c.Flags().StringVar(&r.TokenFile,

@@ -2,12 +2,10 @@ package cli
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/configfile"
 	"github.com/ringmaster/ringmaster/internal/listing"
 )
@@ -37,7 +35,7 @@ func CheckSettings(name string, newTree TreeFunc) (*CheckedFile, error) {
 	for _, s := range settings {
 		problem := known.check(s.Key)
 		if problem == "" && !isEmpty(&s) {
-			problem = checkSetting(&s, newTree)
+			problem = checkSetting(&s, root)
 		}
 		if problem != "" {
 			v.Problems = append(v.Problems, configfile.Problem{Line: s.Line, Key: s.Key, Text: problem})
@@ -50,9 +48,7 @@ func CheckSettings(name string, newTree TreeFunc) (*CheckedFile, error) {
 		if err == nil {
 			break
 		}
-		v.Problems = append(v.Problems, configfile.Problem{
-			Line: valid[at].Line, Key: valid[at].Key, Text: strings.TrimPrefix(err.Error(), cluster.ErrConfig.Error()+": "),
-		})
+		v.Problems = append(v.Problems, configfile.Problem{Line: valid[at].Line, Key: valid[at].Key, Text: err.Error()})
 		valid = slices.Delete(valid, at, at+1)
 	}
 	listing.Sort(v.Problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
@@ -60,11 +56,10 @@ func CheckSettings(name string, newTree TreeFunc) (*CheckedFile, error) {
 }
 
 // checkSetting sets the flag of a setting, that of 'node' if it has one.
-func checkSetting(s *configfile.Setting, newTree TreeFunc) string {
-	root, _ := newTree()
+func checkSetting(s *configfile.Setting, root *cobra.Command) string {
 	var found *pflag.Flag
 	EveryCommand(root, func(c *cobra.Command) {
-		for _, flags := range []*pflag.FlagSet{c.LocalNonPersistentFlags(), c.PersistentFlags()} {
+		for _, flags := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags()} {
 			if f := flags.Lookup(s.Key); f != nil && !IsOnlyGiven(f) && (found == nil || c.Name() == "node") {
 				found = f
 			}

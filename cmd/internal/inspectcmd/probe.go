@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -32,7 +31,7 @@ const (
 
 // Probe returns the command 'probe'.
 func Probe(env *cli.Env) *cobra.Command {
-	p := probeConfig{addrs: []string{cluster.DefaultListen}}
+	p := probeConfig{addrs: []string{cli.DefaultAddr}}
 	c := &cobra.Command{
 		Use:   "probe live|ready",
 		Short: "Check that nodes are alive or ready",

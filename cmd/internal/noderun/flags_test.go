@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 )
 
 // A node that the command starts must not differ from one that a program starts with cluster.Start.
@@ -26,5 +27,11 @@ func TestFlagsHaveTheDefaultsOfConfig(t *testing.T) {
 		if !got.IsZero() && got.Kind() != reflect.Struct && !got.Equal(want) {
 			t.Errorf("%s: the flag's default is %v, but that of Config is %v", flags.Type().Field(i).Name, got, want)
 		}
+	}
+}
+
+func TestCommandsCallTheDefaultAddressOfANode(t *testing.T) {
+	if cli.DefaultAddr != cluster.DefaultListen {
+		t.Errorf("commands call %s, but a node listens at %s", cli.DefaultAddr, cluster.DefaultListen)
 	}
 }

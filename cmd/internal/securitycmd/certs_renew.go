@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
@@ -28,7 +27,7 @@ type certsRenewal struct {
 }
 
 func certsRenewCommand(env *cli.Env) *cobra.Command {
-	d := certsRenewal{addrs: []string{cluster.DefaultListen}}
+	d := certsRenewal{addrs: []string{cli.DefaultAddr}}
 	c := &cobra.Command{
 		Use:   "renew",
 		Short: "Replace certificates that expire, or the CA",

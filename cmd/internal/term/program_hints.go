@@ -29,6 +29,10 @@ func (h *Hints) Rewrite(text string) string {
 	if h.Name == DefaultProgram && h.reach == "" {
 		return text
 	}
+	// Each start rewrites all help texts. Most suggest no command, and the regular expression is slow to find that out.
+	if !strings.Contains(text, DefaultProgram+" ") {
+		return text
+	}
 	var out strings.Builder
 	done := 0
 	for _, at := range suggestion.FindAllStringSubmatchIndex(text, -1) {
