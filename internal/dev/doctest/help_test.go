@@ -56,9 +56,15 @@ var (
 // machineDefaults describes the defaults that differ between machines, by command and flag.
 var machineDefaults = map[string]string{"sim --jobs": "number of processors"}
 
+// helps has the results of readHelp by command. The tests that share them are serial.
+var helps = map[string]*help{}
+
 // readHelp returns the help of a command and of all commands below it.
 func readHelp(t *testing.T, name string) *help {
 	t.Helper()
+	if h := helps[name]; h != nil {
+		return h
+	}
 	args := append(strings.Fields(name), "--help")
 	if name == "" {
 		args = []string{"help", "--all"}
@@ -92,6 +98,7 @@ func readHelp(t *testing.T, name string) *help {
 			}
 		}
 	}
+	helps[name] = h
 	return h
 }
 

@@ -62,7 +62,7 @@ func TestPagesInCode(t *testing.T) {
 		}
 	}
 	for _, f := range testkit.SourceFiles(t) {
-		if f.Syntax == nil {
+		if f.Syntax == nil || !strings.Contains(f.Text, "docs/") {
 			continue
 		}
 		for _, m := range pageInCode.FindAllStringSubmatch(f.Text, -1) {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -261,10 +262,14 @@ func freePorts(t *testing.T) ports {
 	return ports{first}
 }
 
-// buildRingmaster builds the program for the pages.
+// buildRingmaster builds the program for the pages, unless an earlier test has, and returns its directory.
 func buildRingmaster(t *testing.T) string {
 	t.Helper()
-	return filepath.Dir(testkit.Build(t, "cmd/ringmaster"))
+	program := filepath.Join(binDir, "ringmaster")
+	if _, err := os.Stat(program); err != nil {
+		testkit.BuildAt(t, "cmd/ringmaster", program)
+	}
+	return binDir
 }
 
 // The README's main commands: one runs the tests, the other starts a cluster.
@@ -295,6 +300,8 @@ func classOf(commands []command) class {
 	switch page := commands[0].page; {
 	case strings.HasPrefix(page, "docs/operating/"):
 		return forOperators
+	case strings.HasPrefix(page, "examples/"):
+		return long // most start a cluster, and the examples have quick tests of their own
 	case page != "README.md" && slices.ContainsFunc(commands, func(c command) bool { return expensive.MatchString(c.text) }):
 		return long
 	}
@@ -318,6 +325,9 @@ func runPages(t *testing.T, selected class) {
 	if testing.Short() {
 		t.Skip("starts clusters")
 	}
+	if runtime.GOOS == "windows" {
+		t.Skip("the sessions need bash with process groups")
+	}
 	bin := buildRingmaster(t)
 	texts := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(texts)) {
@@ -331,6 +341,12 @@ func runPages(t *testing.T, selected class) {
 
 func runSession(t *testing.T, bin string, commands []command) {
 	t.Parallel() // it mostly waits for nodes
+	for _, tool := range []string{"curl", "make"} {
+		uses := func(c command) bool { return strings.HasPrefix(c.text, tool+" ") }
+		if _, err := exec.LookPath(tool); err != nil && slices.ContainsFunc(commands, uses) {
+			t.Skipf("the page needs %s", tool)
+		}
+	}
 	// Guides start in an empty directory, a README in its own.
 	page := commands[0].page
 	dir := filepath.Join(testkit.Root, path.Dir(page))
@@ -346,7 +362,16 @@ func runSession(t *testing.T, bin string, commands []command) {
 }
 
 // Complete programs and tests in the documentation compile.
-func TestGoBlocks(t *testing.T) {
+func TestGoBlocks(t *testing.T) { checkGoBlocks(t, "list", "-export", "-test") }
+
+// With an empty cache, vet first analyzes all dependencies.
+func TestGoBlocksPassVet(t *testing.T) {
+	testkit.Slow(t)
+	checkGoBlocks(t, "vet")
+}
+
+// checkGoBlocks runs the go command on each complete file of the documentation.
+func checkGoBlocks(t *testing.T, args ...string) {
 	for page, text := range pages(t) {
 		for line, block := range goBlocks(text) {
 			name := "block.go"
@@ -357,7 +382,7 @@ func TestGoBlocks(t *testing.T) {
 			if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if out, err := exec.CommandContext(t.Context(), "go", "vet", file).CombinedOutput(); err != nil {
+			if out, err := exec.CommandContext(t.Context(), "go", append(args, file)...).CombinedOutput(); err != nil {
 				t.Errorf("%s:%d: %v\n%s", page, line, err, out)
 			}
 		}

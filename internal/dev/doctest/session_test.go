@@ -37,15 +37,16 @@ type session struct {
 	in      io.Writer
 	replies *bufio.Scanner
 	count   int
-	// servers are the background commands; waitFor has the addresses that must be
+	// servers are the background commands; waitFor has those that must be
 	// ready before the next command.
 	servers []background
-	waitFor []string
+	waitFor []background
 }
 
 // A background is a command that runs until it is interrupted.
 type background struct {
-	pid string
+	// addr is its client address, and file has its output.
+	pid, addr, file string
 	// interrupted is the exit code that Ctrl-C causes in a parent such as make, even if its program exits with 0.
 	interrupted string
 }
@@ -91,6 +92,7 @@ func newSession(t *testing.T, dir, bin string) *session {
 				s.kill()
 				t.Errorf("the session ended with %v", err)
 			}
+			t.Logf("the commands used %v of CPU time", s.bash.ProcessState.UserTime()+s.bash.ProcessState.SystemTime())
 		}()
 		s.stop()
 	})
@@ -114,7 +116,7 @@ const killServers = `trap 'for leader in $(jobs -p); do kill -KILL -- "-$leader"
 func (s *session) kill() {
 	for _, b := range s.servers {
 		if n, err := strconv.Atoi(b.pid); err == nil && n > 1 {
-			_ = syscall.Kill(-n, syscall.SIGKILL) // usually it has exited already
+			_ = signalGroup(n, syscall.SIGKILL) // usually it has exited already
 		}
 	}
 }
@@ -140,10 +142,10 @@ func (s *session) run(c command) {
 		s.serve(c, file)
 		return
 	}
-	s.ready(c, file)
+	s.ready(c)
 	deadline := time.Now().Add(shownWithin)
 	code, out := s.try(c, file)
-	for tick := time.NewTicker(100 * time.Millisecond); c.looks() &&
+	for tick := time.NewTicker(250 * time.Millisecond); c.looks() &&
 		(!c.matches(out) || code != "0") && time.Now().Before(deadline); <-tick.C {
 		code, out = s.try(c, file)
 	}
@@ -157,7 +159,7 @@ func (s *session) run(c command) {
 // try runs a command until it exits.
 func (s *session) try(c command, file string) (code, out string) {
 	s.t.Helper()
-	code = s.ask(fmt.Sprintf("{ %s\n} </dev/null >%s 2>&1; echo $?", s.ports.in(c.text), file))
+	code = s.ask(fmt.Sprintf("{ %s\n} </dev/null >'%s' 2>&1; echo $?", s.ports.in(c.text), file))
 	return code, s.read(file)
 }
 
@@ -167,13 +169,14 @@ var inBackground = regexp.MustCompile(`&( *\w+=\$!)?$`)
 func (s *session) serve(c command, file string) {
 	s.t.Helper()
 	text := s.ports.in(c.text)
-	script := fmt.Sprintf("{ %s\n} </dev/null >%s 2>&1; echo $!", text, file)
+	script := fmt.Sprintf("{ %s\n} </dev/null >'%s' 2>&1; echo $!", text, file)
 	if !inBackground.MatchString(text) {
-		script = fmt.Sprintf("exec %s </dev/null >%s 2>&1 & echo $!", text, file)
+		script = fmt.Sprintf("exec %s </dev/null >'%s' 2>&1 & echo $!", text, file)
 	}
 	parent, _, _ := strings.Cut(text, " ")
-	s.servers = append(s.servers, background{s.ask(script), interruptedCodes[parent]})
-	s.waitFor = append(s.waitFor, s.listens(text))
+	b := background{pid: s.ask(script), addr: s.listens(text), file: file, interrupted: interruptedCodes[parent]}
+	s.servers = append(s.servers, b)
+	s.waitFor = append(s.waitFor, b)
 	s.await(c, "the output on the page", readyWithin, func() bool { return c.matches(s.read(file)) }, file)
 }
 
@@ -201,10 +204,10 @@ func (s *session) listens(text string) string {
 
 // ready waits until all servers started so far are ready, as a user would before typing
 // the next command.
-func (s *session) ready(c command, file string) {
+func (s *session) ready(c command) {
 	s.t.Helper()
-	for _, addr := range s.waitFor {
-		s.await(c, addr+" to be ready", readyWithin, func() bool { return answers(s.t, "http", addr) }, file)
+	for _, b := range s.waitFor {
+		s.await(c, b.addr+" to be ready", readyWithin, func() bool { return answers(s.t, "http", b.addr) }, b.file)
 	}
 	s.waitFor = nil
 }
@@ -216,7 +219,7 @@ var prober = &http.Client{Transport: &http.Transport{
 
 func answers(t *testing.T, scheme, addr string) bool {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), shownWithin)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+addr+"/readyz", nil)
 	if err != nil {
@@ -239,7 +242,7 @@ func answers(t *testing.T, scheme, addr string) bool {
 func (s *session) await(c command, what string, within time.Duration, done func() bool, file string) {
 	s.t.Helper()
 	deadline := time.Now().Add(within)
-	for tick := time.NewTicker(20 * time.Millisecond); !done(); <-tick.C {
+	for tick := time.NewTicker(100 * time.Millisecond); !done(); <-tick.C {
 		if time.Now().After(deadline) {
 			s.t.Fatalf("%s:%d: %s\nwaited %v for %s; it printed:\n%s\nthe page shows:\n%s",
 				c.page, c.line, c.text, within, what, s.read(file), strings.Join(c.output, "\n"))
@@ -258,7 +261,7 @@ func (s *session) stop() {
 			continue
 		}
 		// The shell gave each background command a process group of its own.
-		switch err := syscall.Kill(-n, syscall.SIGINT); {
+		switch err := signalGroup(n, syscall.SIGINT); {
 		case err == nil:
 			left[b] = true
 		case !errors.Is(err, syscall.ESRCH):

@@ -1,4 +1,4 @@
-package main
+package doctest
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A warning about correct code is a bug of its check, or of the example.
@@ -22,13 +23,13 @@ func TestExamplesGetNoWarnings(t *testing.T) {
 	ringmaster := filepath.Join(dir, "ringmaster")
 	chat := filepath.Join(dir, "chat")
 	tally := filepath.Join(dir, "tally", "tally")
-	checkout, err := filepath.Abs("../..")
+	checkout, err := filepath.Abs(testkit.Root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	output(t, checkout, "go", "build", "-o", dir, "./cmd/ringmaster", "./examples/chat", "./examples/rides")
-	output(t, dir, ringmaster, "new", "tally", "--ringmaster", checkout)
-	output(t, filepath.Dir(tally), "go", "build", "-o", tally)
+	stdoutOf(t, checkout, "go", "build", "-o", dir, "./cmd/ringmaster", "./examples/chat", "./examples/rides")
+	stdoutOf(t, dir, ringmaster, "new", "tally", "--ringmaster", checkout)
+	stdoutOf(t, filepath.Dir(tally), "go", "build", "-o", tally)
 
 	for name, command := range map[string][]string{
 		"all": {ringmaster}, "chat": {chat}, "rides": {filepath.Join(dir, "rides")}, "scaffold": {tally},
@@ -49,7 +50,7 @@ func requireNoWarnings(t *testing.T, command []string) {
 	t.Helper()
 	var summary struct{ Coverage coverage.Report }
 	args := slices.Concat([]string{"sim", "--seeds", "4", "--duration", "30s", "--shrink", "0", "-o", "json"}, command[1:])
-	if err := json.Unmarshal(output(t, t.TempDir(), command[0], args...), &summary); err != nil || len(summary.Coverage.Methods) == 0 {
+	if err := json.Unmarshal(stdoutOf(t, t.TempDir(), command[0], args...), &summary); err != nil || len(summary.Coverage.Methods) == 0 {
 		t.Fatalf("the output has no coverage: %v", err)
 	}
 	findings := summary.Coverage.Findings()
@@ -58,7 +59,7 @@ func requireNoWarnings(t *testing.T, command []string) {
 	}
 }
 
-func output(t *testing.T, dir, program string, args ...string) []byte {
+func stdoutOf(t *testing.T, dir, program string, args ...string) []byte {
 	t.Helper()
 	var stderr bytes.Buffer
 	c := exec.CommandContext(t.Context(), program, args...)
