@@ -88,7 +88,7 @@ func (s *invoiceShop) archive() string {
 
 func (s *invoiceShop) await(what string, done func() bool) {
 	s.t.Helper()
-	testkit.Poll{Every: 20 * time.Millisecond, Within: time.Minute}.Until(s.t, what, done)
+	commandPoll.Until(s.t, what, done)
 }
 
 // expect runs a command, checks its exit code and that it prints some patterns, and returns all its output.

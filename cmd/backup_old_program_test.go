@@ -22,5 +22,5 @@ func TestNodesRefuseAnOlderProgram(t *testing.T) {
 			t.Errorf("%s without a level: got %v, want a refusal", path, err)
 		}
 	}
-	s.expect("backup create --verify "+filepath.Join(t.TempDir(), "backup"), 0)
+	s.run("backup", "create", "--verify", filepath.Join(t.TempDir(), "backup"))
 }

@@ -69,13 +69,14 @@ func (s *invoiceShop) pay() (paid *atomic.Int64, stop func()) {
 	for i := range 6 {
 		callers.Go(func() {
 			c := s.local.Nodes()[i%len(s.local.Nodes())].Client()
+			random := rand.New(rand.NewPCG(1, uint64(i)))
 			for n := 0; ctx.Err() == nil; n++ {
-				from := rand.IntN(purseCount)
+				from := random.IntN(purseCount)
 				command := pursePay
 				if n%3 == 0 {
 					command = billOrder
 				}
-				to := wrapperspb.String(fmt.Sprint((from + 1 + rand.IntN(purseCount-1)) % purseCount))
+				to := wrapperspb.String(fmt.Sprint((from + 1 + random.IntN(purseCount-1)) % purseCount))
 				patient, release := context.WithTimeout(s.t.Context(), time.Minute)
 				if _, err := command.Call(patient, c, fmt.Sprint(from), to); err == nil {
 					paid.Add(1)

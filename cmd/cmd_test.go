@@ -3,12 +3,14 @@ package cmd_test
 import (
 	"context"
 	"errors"
-	"fmt"
+	"flag"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,8 +30,20 @@ import (
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
+// suite has the settings of the tests, which don't apply when the test binary runs as one of the programs.
+type suite struct{ *testing.M }
+
+func (s suite) Run() int {
+	debug.SetGCPercent(400) // as in cmd.Main
+	// By default, the race detector delays the exit of each of the hundreds of commands by a second.
+	os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+	// The tests often wait for nodes.
+	flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0))))
+	return s.M.Run()
+}
+
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){
+	testscript.Main(suite{m}, map[string]func(){
 		"ringmaster":       func() { cmd.Main(counter.Behavior(), register.Behavior()) },
 		"ringmaster-buggy": func() { cmd.Main(buggy()...) },
 		// The same program under another name.
@@ -65,6 +79,10 @@ var longScripts = []string{
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the scripts need sh and signals")
+	}
+	t.Parallel()
 	files, err := filepath.Glob("testdata/script/*.txtar")
 	if err != nil {
 		t.Fatal(err)
@@ -87,12 +105,6 @@ func runScripts(t *testing.T, long bool) {
 				e.Setenv("PORT"+strconv.Itoa(i), strconv.Itoa(port+i))
 			}
 			return nil
-		},
-		Condition: func(name string) (bool, error) {
-			if name == "root" {
-				return os.Geteuid() == 0, nil
-			}
-			return false, fmt.Errorf("unknown condition %q", name)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"eventually":    eventually,
@@ -151,7 +163,7 @@ func eventually(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	tick := time.NewTicker(100 * time.Millisecond)
+	tick := time.NewTicker(250 * time.Millisecond) // each attempt starts a process
 	defer tick.Stop()
 	for {
 		_ = ts.Exec(args[1], args[2:]...)
@@ -173,7 +185,7 @@ func ready(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
+	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for _, addr := range args {
 		for !answers(ctx, addr) {

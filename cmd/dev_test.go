@@ -39,6 +39,8 @@ func devRun(t *testing.T, args ...string) (code int, out, errs string) {
 // If two 'dev' start at the same time, both see the same free ports, but only one gets
 // them. A UDP port simulates the other one: the check for free ports misses it, and the
 // start fails.
+//
+// The test is serial: a process that another test starts would briefly inherit the sockets of that check.
 func TestDevRetriesOnOtherPorts(t *testing.T) {
 	first, release, err := machine.ClaimPorts(t.Context())
 	if err != nil {
@@ -60,6 +62,7 @@ func TestDevRetriesOnOtherPorts(t *testing.T) {
 
 func TestDevStartsAllNodesOfADirectory(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	dir := t.TempDir()
 	start := func(args ...string) (int, string, string) {
 		return devRun(t, append([]string{"--listen", "127.0.0.1:0", "--data-dir", dir}, args...)...)

@@ -2,9 +2,9 @@ package cmd_test
 
 import (
 	"math"
-	"math/rand/v2"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd"
@@ -25,8 +25,10 @@ func faulty() {
 	cmd.Main(register.Behavior(), counter.Behavior())
 }
 
-// rarely returns true from time to time.
-func rarely() bool { return rand.IntN(20) == 0 }
+var chancesToLie atomic.Int64
+
+// rarely returns true once in 20 calls. It starts early, because a short run on a busy machine has few calls.
+func rarely() bool { return chancesToLie.Add(1)%20 == 3 }
 
 func lyingRegister(bug string) *actors.Behavior {
 	var mu sync.Mutex

@@ -96,6 +96,7 @@ func (n *hostedNode) writeAndStop() {
 }
 
 func TestNodeOutlastsTheReaderOfItsLog(t *testing.T) {
+	t.Parallel()
 	for _, reader := range []string{"stalls", "exits"} {
 		t.Run(reader, func(t *testing.T) {
 			n := startHosted(t)

@@ -71,7 +71,7 @@ func goRuns(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// offline is an environment in which the go command uses no network.
+// offline is an environment in which the go command uses no network, and collects less garbage.
 func offline() []string {
-	return append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=readonly", "GOPROXY=off", "GOWORK=off")
+	return append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=readonly", "GOPROXY=off", "GOWORK=off", "GOGC=400")
 }

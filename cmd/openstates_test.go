@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,9 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
+
+// commandPoll repeats commands in this process, each of which takes milliseconds of CPU time.
+var commandPoll = testkit.Poll{Every: 100 * time.Millisecond, Within: time.Minute}
 
 // operator runs commands on a cluster and interrupts some of them.
 type operator struct {
@@ -88,24 +92,18 @@ func (o *operator) open(kinds ...string) []apitypes.OpenState {
 	var seen struct {
 		OpenStates []apitypes.OpenState `json:"open_states"`
 	}
-	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
-	defer cancel()
-	for ctx.Err() == nil {
+	commandPoll.UntilNil(o.t, fmt.Sprint("the states ", kinds), func() error {
 		_, out, _ := o.interrupted("", "status", "-o", "json") // it fails while partitions have no master
 		seen.OpenStates = nil
 		if err := json.Unmarshal([]byte(out), &seen); err != nil {
-			continue
+			return err
 		}
-		var got []string
-		for _, s := range seen.OpenStates {
-			got = append(got, s.Kind)
+		if !slices.EqualFunc(seen.OpenStates, kinds, func(s apitypes.OpenState, kind string) bool { return s.Kind == kind }) {
+			return fmt.Errorf("status shows %+v", seen.OpenStates)
 		}
-		if slices.Equal(got, kinds) {
-			return seen.OpenStates
-		}
-	}
-	o.t.Fatalf("status shows the states %+v, want %v", seen.OpenStates, kinds)
-	return nil
+		return nil
+	})
+	return seen.OpenStates
 }
 
 // end runs the command that status suggests to end a state.
@@ -125,6 +123,7 @@ func (o *operator) end(s apitypes.OpenState, which int) {
 // command that ends it.
 func TestEveryStateHasAnEnd(t *testing.T) {
 	testkit.Slow(t)
+	t.Parallel()
 	o, l := beginCluster(t, 3)
 	o.run("call", "counter/alice", "Add", `{"delta":5}`)
 	backup := filepath.Join(t.TempDir(), "monday.tar")
@@ -175,22 +174,18 @@ func TestEveryStateHasAnEnd(t *testing.T) {
 // recover applies a recovery plan and interrupts it at a text.
 func (o *operator) recover(until string) {
 	o.t.Helper()
-	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
-	defer cancel()
-	said := ""
-	for ctx.Err() == nil {
+	commandPoll.UntilNil(o.t, "the recovery", func() error {
 		var plan struct {
 			Confirm string `json:"confirm"`
 		}
-		_, out, _ := o.interrupted("", "recover", "plan", "-o", "json")
+		_, out, said := o.interrupted("", "recover", "plan", "-o", "json")
 		if err := json.Unmarshal([]byte(out), &plan); err != nil || plan.Confirm == "" {
-			continue
+			return fmt.Errorf("no plan: %s%s", out, said)
 		}
-		code, _, text := o.interrupted(until, "recover", "apply", "--confirm", plan.Confirm)
-		said = text
+		code, _, said := o.interrupted(until, "recover", "apply", "--confirm", plan.Confirm)
 		if code == 0 || (until != "" && strings.Contains(said, until)) {
-			return
+			return nil
 		}
-	}
-	o.t.Fatalf("the recovery does not succeed: %s", said)
+		return fmt.Errorf("exit code %d: %s", code, said)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -30,6 +31,7 @@ func root(t *testing.T) string {
 
 func TestSamples(t *testing.T) {
 	testkit.Slow(t)
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most of what the test loads stays alive
 	// One call loads the samples' dependencies once. Files with suggested edits have a .golden file.
 	analysistest.RunWithSuggestedFixes(t, root(t), analyzer.Analyzer, samples+"bad",
 		samples+"good", samples+"purse", samples+"allowed", samples+"helpers",
