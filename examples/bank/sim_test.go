@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/bank"
 	pb "github.com/ringmaster/ringmaster/examples/bank/bankpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const (
@@ -20,6 +21,7 @@ const (
 // Clients move money between accounts, some of which do not exist, while nodes crash, links
 // break and disks lose unsynced writes.
 func TestMoneyIsConserved(t *testing.T) {
+	testkit.Slow(t)
 	sim.EachSeed(t, 4, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{bank.Behavior()}
 		if r := sim.Test(t, cfg, simulate); r.Acked < 100 {
@@ -30,6 +32,7 @@ func TestMoneyIsConserved(t *testing.T) {
 
 // The check must be able to fail: an engine that delivers a send twice makes money.
 func TestDoubledSendsAreNoticed(t *testing.T) {
+	testkit.Slow(t)
 	for seed := uint64(1); seed <= 5; seed++ {
 		cfg := sim.Config{
 			Seed: seed, Behaviors: []*actors.Behavior{bank.Behavior()}, Faults: sim.Swarm(), Plant: []string{"outbox-replayed"},

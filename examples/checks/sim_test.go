@@ -8,12 +8,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/checks"
 	pb "github.com/ringmaster/ringmaster/examples/checks/checkspb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Clients use four of the kinds while nodes crash, links break and clocks jump. The simulator
 // derives the correct answers from the handlers; the test also checks that notes arrive in
 // order and alarms ring once.
 func TestAllKindsUnderFaults(t *testing.T) {
+	testkit.Slow(t)
 	sim.EachSeed(t, 3, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = checks.Behaviors()
 		rang, noted := 0, int64(0)

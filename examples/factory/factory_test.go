@@ -1,7 +1,7 @@
 package main
 
 import (
-	"path/filepath"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +12,17 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/factory/factorypb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
+
+// asProgram is a variable that makes the test binary run as the example's program.
+const asProgram = "FACTORY_AS_PROGRAM"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asProgram) != "" {
+		main()
+		return
+	}
+	m.Run()
+}
 
 func TestLineEscalatesAfterThreeResets(t *testing.T) {
 	w := actorstest.New(t, behaviors()...)
@@ -43,10 +54,13 @@ func TestBreakdownsInSimulations(t *testing.T) {
 
 func TestBreakdownsUnderChaos(t *testing.T) {
 	testkit.Slow(t)
-	dir := t.TempDir()
-	program := filepath.Join(dir, "factory")
-	testkit.BuildAt(t, "examples/factory", program)
-	out := testkit.Execute(t, dir, program, "chaos", "--nodes", "3", "--duration", "5s", "--fault", "kill", "--report", "-")
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(asProgram, "1")
+	out := testkit.Execute(t, t.TempDir(), program,
+		"chaos", "--seed", "1", "--nodes", "3", "--duration", "5s", "--fault", "kill", "--report", "-")
 	if !strings.Contains(out, "1 invariant held") {
 		t.Errorf("the invariant was not checked:\n%s", out)
 	}

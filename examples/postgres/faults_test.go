@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -53,12 +55,13 @@ func startChatter(c *testCluster) *chatter {
 	running := &sync.WaitGroup{}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ch := &chatter{stop: func() { cancel(); running.Wait() }}
-	for range 4 {
+	for seed := range uint64(4) {
 		running.Go(func() {
+			random := rand.New(rand.NewPCG(seed, 0))
 			// Calls may fail: the export shows what they did. None is canceled, so none runs after the end.
 			for calling := context.WithoutCancel(ctx); ctx.Err() == nil; {
-				key := fmt.Sprint("chat-", rand.IntN(100))
-				if rand.IntN(10) == 0 {
+				key := fmt.Sprint("chat-", random.IntN(100))
+				if random.IntN(10) == 0 {
 					actors.Delete(calling, calls, "room", key)
 					continue
 				}

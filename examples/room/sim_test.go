@@ -11,12 +11,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/room"
 	pb "github.com/ringmaster/ringmaster/examples/room/roompb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Clients post while nodes crash, links break and disks lose unsynced writes. At the end a
 // room's history has every acknowledged post under its acknowledged number, in an order that
 // agrees with what clients saw. A post of unknown outcome may appear once.
 func TestHistoryIsWhatWasSaid(t *testing.T) {
+	testkit.Slow(t)
 	sim.EachSeed(t, 4, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{room.Behavior()}
 		said := 0

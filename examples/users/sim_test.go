@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/users"
 	pb "github.com/ringmaster/ringmaster/examples/users/userspb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const userCount, addressCount = 8, 5
@@ -21,6 +22,7 @@ func address(i int) string { return fmt.Sprintf("a%d@example.com", i) }
 // Users compete for a few addresses while nodes crash and links break. The simulator checks the
 // indexes by itself.
 func TestAddressesStayUnique(t *testing.T) {
+	testkit.Slow(t)
 	sim.EachSeed(t, 3, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{users.User(), users.Email()}
 		changes := uint32(0)

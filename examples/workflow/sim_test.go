@@ -7,11 +7,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/workflow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // The scenario runs while nodes crash, links break and clocks jump. Unlike sim.TestScenario, this
 // test also looks at the result of each run.
 func TestEveryOrderEnds(t *testing.T) {
+	testkit.Slow(t)
 	sim.EachSeed(t, 4, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{workflow.Order(workflow.UpTo(0)), workflow.Stock()}
 		cfg.Scenario, cfg.Duration = &workflow.Sales, 30*time.Second
