@@ -168,7 +168,12 @@ var inBackground = regexp.MustCompile(`&( *\w+=\$!)?$`)
 // serve starts a background command.
 func (s *session) serve(c command, file string) {
 	s.t.Helper()
-	text := s.ports.in(c.text)
+	text := c.text
+	// Two sessions would collide on a node's default ports. Those in the text are replaced by free ones.
+	if !strings.Contains(text, "--peer-listen") && !strings.Contains(text, "--config") {
+		text = strings.Replace(text, "ringmaster node ", "ringmaster node --peer-listen 127.0.0.1:7421 --gossip-listen 127.0.0.1:7422 ", 1)
+	}
+	text = s.ports.in(text)
 	script := fmt.Sprintf("{ %s\n} </dev/null >'%s' 2>&1; echo $!", text, file)
 	if !inBackground.MatchString(text) {
 		script = fmt.Sprintf("exec %s </dev/null >'%s' 2>&1 & echo $!", text, file)
