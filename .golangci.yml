@@ -133,7 +133,7 @@ linters:
     generated: strict
     rules:
       # Commands and examples print to their user and exit.
-      - path: (^|/)(cmd/ringmaster|examples|internal/dev/(released/generate|writebench))/
+      - path: (^|/)(cmd/ringmaster|examples|internal/dev/(mutants|released/generate|writebench))/
         linters: [forbidigo]
       # These modules compare Ringmaster with Proto.Actor's own cluster.
       - path: ^(examples/protoactor|internal/dev/writebench)/
