@@ -97,7 +97,7 @@ type Receipt struct {
 	Partition uint64 `json:"partition"`
 	Term      uint64 `json:"term"`
 	Index     uint64 `json:"index"`
-	// Version is the actor's version after the command: the number of turns that changed it.
+	// Version is the actor's version after the command: the number of turns that changed it. It may be zero if Replayed is set.
 	Version uint64 `json:"version,omitempty"`
 	// Replayed is set if an earlier attempt caused the effects.
 	Replayed bool `json:"replayed,omitempty"`
