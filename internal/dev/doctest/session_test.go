@@ -170,7 +170,7 @@ func (s *session) serve(c command, file string) {
 	s.t.Helper()
 	text := c.text
 	// Two sessions would collide on a node's default ports. Those in the text are replaced by free ones.
-	if !strings.Contains(text, "--peer-listen") && !strings.Contains(text, "--config") {
+	if !strings.Contains(text, "--peer-listen") {
 		text = strings.Replace(text, "ringmaster node ", "ringmaster node --peer-listen 127.0.0.1:7421 --gossip-listen 127.0.0.1:7422 ", 1)
 	}
 	text = s.ports.in(text)
