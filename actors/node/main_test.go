@@ -4,7 +4,11 @@ import (
 	"flag"
 	"testing"
 	"testing/cryptotest"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
+
+func TestMain(m *testing.M) { testkit.RunWithFewCollections(m) }
 
 var raftSeed = flag.Uint64("raft.seed", 1, "the seed of raft's election timeouts")
 

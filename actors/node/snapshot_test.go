@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -121,6 +122,7 @@ func (w *world) runTo(n int) bool {
 // receives snapshots. Its disk then has either the complete old or the complete new
 // state, and in the end it equals the others.
 func TestSnapshotCrashAtEveryWrite(t *testing.T) {
+	testkit.Slow(t)
 	step := 1
 	if testing.Short() {
 		step = 5

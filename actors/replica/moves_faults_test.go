@@ -166,6 +166,7 @@ func TestMoveCalledOff(t *testing.T) {
 // TestTargetChanges wants the partition elsewhere after each number of ticks, and one
 // of the nodes that were wanted first is gone.
 func TestTargetChanges(t *testing.T) {
+	testkit.Slow(t)
 	joint := 0
 	for after := range 30 {
 		g := newGroup(t, 7, 3, Limits{})

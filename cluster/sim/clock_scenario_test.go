@@ -6,12 +6,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // The ring owner's clock jumps far ahead and far back. No member may be declared dead
 // because of that, but a node that fails must still be detected.
 func TestClockJumpsChangeNothing(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 4) {
 		cfg := Config{Seed: seed, Nodes: 4, Behaviors: []*actors.Behavior{counter.Behavior()}, Clients: 2}
 		Test(t, cfg, func(w *World) {

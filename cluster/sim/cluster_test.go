@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/examples/register"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // both are the behaviors of most tests.
@@ -40,6 +41,7 @@ func swarm(seed uint64) Config {
 }
 
 func TestCalmCluster(t *testing.T) {
+	testkit.Slow(t)
 	cfg := testFlags.Apply(Config{Behaviors: both(), Duration: time.Minute})
 	r := Test(t, cfg, nil)
 	t.Log(r)
@@ -49,6 +51,7 @@ func TestCalmCluster(t *testing.T) {
 }
 
 func TestSwarm(t *testing.T) {
+	testkit.Slow(t)
 	probes, faults, ran := map[string]int{}, map[string]int{}, 0
 	for _, seed := range seeds(t, 20) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
@@ -88,6 +91,7 @@ func addUp(sum, more map[string]int) {
 // A seed runs twice in this process and once in another one, with equal traces: one seed on
 // the simulated store, one on the real one.
 func TestSeedsRepeat(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 4) {
 		a := Run(swarm(seed), nil)
 		b := Run(swarm(seed), nil)

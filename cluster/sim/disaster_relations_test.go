@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -278,6 +279,7 @@ func (d *relationDisaster) run(interrupted bool) {
 }
 
 func TestRelationsSurviveARecovery(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 12) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			const nodes = 4

@@ -11,10 +11,12 @@ import (
 	"github.com/ringmaster/ringmaster/examples/checks"
 	"github.com/ringmaster/ringmaster/examples/lock"
 	"github.com/ringmaster/ringmaster/examples/users"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 func TestScenariosOfExamples(t *testing.T) {
+	testkit.Slow(t)
 	behaviors := append([]*actors.Behavior{bank.Behavior(), lock.Behavior(), users.User(), users.Email()}, checks.Behaviors()...)
 	list := scenarios.WithExamples(nil, behaviors)
 	if names := strings.Join(scenarios.Names(list), " "); names != "bank lock indexes sends timers cron" {

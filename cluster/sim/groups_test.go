@@ -114,6 +114,7 @@ func stageMissedSplit(logged bool) func(seed uint64) (Config, func(w *World)) {
 }
 
 func TestSlaveMissesSplit(t *testing.T) {
+	testkit.Slow(t)
 	for state, logged := range map[string]bool{"a snapshot waited for a split": true, "a snapshot skipped a split": false} {
 		cfg, body := stageMissedSplit(logged)(1)
 		if r := Test(t, cfg, body); r.Probes[state] == 0 {

@@ -61,6 +61,7 @@ func fillHall(t *testing.T, grace time.Duration, count int, body func(w *World, 
 }
 
 func TestOutageMakesNobodyLeave(t *testing.T) {
+	testkit.Slow(t)
 	fillHall(t, time.Second, 9, func(w *World, list []scenario.Member, departures func() int) {
 		for _, down := range [][]int{{0}, {1}, {2}, {0, 1}, {0, 1, 2}} {
 			for _, outage := range []time.Duration{time.Second, 4 * time.Second, 30 * time.Second} {

@@ -30,6 +30,7 @@ func adder(add func(tx *actors.Tx[number], m number) (number, error)) *actors.Be
 
 // Common bugs of handlers are found without a test of the behavior's own.
 func TestHandlerBugsAreFound(t *testing.T) {
+	testkit.Slow(t)
 	total := int64(0)
 	for _, test := range []struct {
 		name, found string

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // moving is a run with membership changes besides all other faults. The first three of five
@@ -19,6 +21,7 @@ func moving(seed uint64) Config {
 
 // Nodes join, leave and lose their disks under random faults.
 func TestMembershipChanges(t *testing.T) {
+	testkit.Slow(t)
 	probes, faults := map[string]int{}, map[string]int{}
 	for _, seed := range seeds(t, 8) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // unreliable is a behavior that rejects, fails and panics if its requests say so, none of which
@@ -43,6 +44,7 @@ func unreliable() *actors.Behavior {
 }
 
 func TestMoodyActors(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 5) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			r := Test(t, testFlags.Apply(Config{

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // pebble is a disk with the real store, on a file system in memory that loses unsynced
@@ -93,6 +94,7 @@ func (t *torn) reopen(e Engine, err error) (Engine, error) {
 
 // Whole clusters lose power in the middle of their writes.
 func TestTornWrites(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 4) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg := testFlags.Apply(Config{Seed: seed, Behaviors: both(), Engine: newTorn(seed), Duration: 30 * time.Second, Faults: Faults{

@@ -67,6 +67,7 @@ func gap(r *Result) time.Duration {
 // no master. Other nodes detect the end of a process at once, because its connections
 // close, but the loss of a machine only by its silence.
 func TestFailover(t *testing.T) {
+	testkit.Slow(t)
 	tests := []struct {
 		name            string
 		end             func(w *World, node int)

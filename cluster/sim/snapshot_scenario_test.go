@@ -28,6 +28,7 @@ func snapshotWorld(seed uint64) Config {
 // network. At the end all replicas are equal, no rows of an unfinished snapshot are left,
 // and no acknowledged operation is lost.
 func TestSnapshotsThroughCrashes(t *testing.T) {
+	testkit.Slow(t)
 	crashes, installed, points := 0, 0, map[string]int{}
 	list := seeds(t, 4)
 	for _, seed := range list {

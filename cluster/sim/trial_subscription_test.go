@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // subscribed is a run with two subscriptions: one to speakers, and one to a kind without events,
@@ -26,6 +27,7 @@ func subscribed(seed uint64) (Config, func(w *World)) {
 }
 
 func TestSubscriptions(t *testing.T) {
+	testkit.Slow(t)
 	probes := map[string]int{}
 	list := seeds(t, 4)
 	for _, seed := range list {

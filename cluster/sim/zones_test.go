@@ -65,6 +65,7 @@ func (w *World) addAndRead(keys int, pause time.Duration) {
 
 // Masters are in the first zone of the list that runs. Distance causes no election, and a zone's outage no move.
 func TestRegions(t *testing.T) {
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 2) {
 		cfg := zoned(seed, 6)
 		cfg.masterZones = []string{"c", "b"}

@@ -55,7 +55,7 @@ func ParseFile(name, text string) (*File, error) {
 	}
 	f.positions = token.NewFileSet()
 	var err error
-	f.Syntax, err = parser.ParseFile(f.positions, name, text, parser.ParseComments)
+	f.Syntax, err = parser.ParseFile(f.positions, name, text, parser.ParseComments|parser.SkipObjectResolution)
 	return f, err
 }
 
