@@ -56,6 +56,16 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Jobs compile with different flags, so each has its own cache. A new one each week keeps it small and current.
+      - id: cache
+        run: echo "key=$(go env GOVERSION)-$(date -u +%G-%V)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v5
+        with:
+          key: ${{ matrix.job }}-${{ steps.cache.outputs.key }}-${{ hashFiles('**/go.sum', 'Makefile') }}
+          path: |
+            ~/.cache/go-build
+            ~/.cache/ringmaster
+      - run: go clean -testcache
       - run: .ci/run setup
       - env:
           JOB: ${{ matrix.job }}
