@@ -1,9 +1,10 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
+GO_TEST       := bash .ci/explain $(GO) test
 # .ci/golangci-lint has the version.
 GOLANGCI_LINT := GO=$(GO) .ci/golangci-lint
 BUF           := npx --yes @bufbuild/buf@1.75.0
@@ -38,10 +39,10 @@ SLOW_ONLY     ?= %
 SLOW_EXCEPT   ?=
 # newestgo: the toolchain, which the go command downloads.
 NEWEST_GO     ?= go1.27.3
-# test, lint, newestgo: the packages.
+# test, lint, newestgo, stress: the packages.
 PACKAGES      ?= ./...
 # lintmodules: their directories.
-MODULES       ?= $(patsubst %/go.mod,%,$(shell git ls-files '*/go.mod'))
+MODULES       ?= $(patsubst %/go.mod,%,$(shell git ls-files '*/go.mod' 2>/dev/null || find deploy examples internal -name go.mod))
 # clients: the commands that each package sends while nodes are killed.
 COMMANDS      ?= 10000
 # plants: the defects to plant. reach: the time limit.
@@ -53,28 +54,31 @@ RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d 909014db
 RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
-# scalebench: how often to run each benchmark.
-RUNS          ?= 1
-# seeds: the number of seeds. The commit decides which.
-SLICE         ?= 1
+# scalebench, stress: how often to run each benchmark or test.
+RUNS          ?=
+# stress: the number of busy processes.
+BUSY          ?= 2
+# The seed of property tests. With 0, each run draws a new one.
+export RAPID_SEED ?= 1
 
 # The long targets record the tests that pass, and skip them after an interruption or a failure. A
 # change of the source or a complete run discards the record.
-SOURCE   = $(shell { git rev-parse 'HEAD^{tree}'; git diff HEAD; git ls-files -zo --exclude-standard | xargs -0 cat; } 2>/dev/null | cksum | cut -d ' ' -f 1)
+SOURCE   = $(shell { git rev-parse 'HEAD^{tree}' || find . -name '*.go' -exec cat {} +; git diff HEAD; git ls-files -zo --exclude-standard | xargs -0 cat; } 2>/dev/null | cksum | cut -d ' ' -f 1)
 PROGRESS = $(TMP)/progress/$@
 # $(call resumable,tests or subtests,arguments of go test)
 resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1)" -count=1 -timeout 6h $(2) && rm -rf '$(PROGRESS)'
 
 # These flags make a first build much cheaper. All targets use them, so that they share the build cache, except those that build
-# for users. The store never uses Pebble's C zstd, stack traces need no debug information, and 'make lint' runs vet. The compiler
-# and the linker are faster with fewer garbage collections.
+# for users or measure. The store never uses Pebble's C zstd, stack traces need no debug information, and 'make lint' runs vet.
 # On linux/amd64, Go's linker handles our little C code by itself, which saves a quarter of each link.
 QUICK_LINK  := -s$(if $(filter linux/amd64,$(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH)), -linkmode=internal)
-QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LINK)' -vet=off '-toolexec=/usr/bin/env GOGC=500'
+# GOFLAGS can't escape an apostrophe in the path.
+QUICK_TOOL  := $(if $(findstring ',$(CURDIR)),,'-toolexec=/bin/sh "$(CURDIR)/.ci/tool"')
+QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LINK)' -vet=off $(QUICK_TOOL)
 # An outer make may have added them already.
 USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
-build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
+bench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
 
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
@@ -96,7 +100,7 @@ help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z0-9]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build bin/ringmaster with profile-guided optimization
-	$(GO) build -trimpath -tags pebblegozstd $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
+	$(GO) build -trimpath -tags pebblegozstd $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o '$(TMP)/ringmaster' ./cmd/ringmaster
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
 	$(GORELEASER) release --snapshot --clean
@@ -107,7 +111,7 @@ publish: ## build the same files for the current tag, and upload them as a draft
 image: ## build the image ringmaster:latest with podman or docker
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -m 755 "$$dir/data" "$$dir/root" && mkdir -m 1777 "$$dir/root/tmp" && \
 	  CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath $(PGO) -ldflags '-s -w -X $(MODULE)/cmd.commit=$(COMMIT)' -o "$$dir/ringmaster" $(PROGRAM) && \
-	  cp /etc/ssl/certs/ca-certificates.crt "$$dir" && \
+	  cp $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt) /etc/ssl/cert.pem) "$$dir/ca-certificates.crt" && \
 	  $(CONTAINERS) build $(if $(findstring podman,$(CONTAINERS)),--format docker) -t ringmaster:latest -f deploy/image/Containerfile "$$dir"
 
 deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes from it
@@ -132,7 +136,7 @@ protoactor: ## compare the grain in examples/protoactor with its behavior
 	cd examples/protoactor && $(GO) test -mod=mod -count=1 .
 
 package: ## build Debian and RPM packages of VERSION from bin/ringmaster
-	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t $(TMP)/ || exit 1; done
+	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t '$(TMP)/' || exit 1; done
 
 profile: ## update the profile of 'make build', and check that the program still builds
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && \
@@ -140,9 +144,16 @@ profile: ## update the profile of 'make build', and check that the program still
 	  $$dir/cluster.test -test.run '^$$' -test.bench 'Writes|Client|Workflows' -test.benchtime 5s -test.cpuprofile ../cmd/ringmaster/work.pgo
 	$(MAKE) build
 
-# The documentation's tests start first, because they take long and mostly wait.
-test: ## run the tests
-	$(GO) test ./internal/dev/doctest $(PACKAGES)
+# Most tests of these packages have targets of their own. Each would link a whole node to skip them, so 'make slow' runs the rest.
+SUITES = ./clients ./examples/chat ./examples/cursors ./examples/factory ./examples/rides/planted \
+         ./internal/dev/life ./internal/dev/mistakes ./internal/dev/scalebench
+# The tests that wait start first, and two more processes than cores fill their waits.
+QUICK  = ./cmd ./cluster $(filter-out $(SUITES),$(patsubst $(MODULE)%,.%,$(shell $(GO) list -e -find ./...)))
+SELECT = $(if $(value RUN),-run '$(value RUN)')
+JOBS  ?= $$(($$(getconf _NPROCESSORS_ONLN) + 2))
+
+test: ## run the quick tests of the manual and of PACKAGES, or those that match RUN, with the flags TESTFLAGS
+	@$(GO_TEST) -p $(JOBS) ./internal/dev/doctest $(if $(filter ./...,$(PACKAGES)),$(QUICK),$(PACKAGES)) $(SELECT) $(TESTFLAGS)
 
 newestgo: ## run the tests of PACKAGES with the newest Go
 	GOTOOLCHAIN=$(NEWEST_GO) $(GO) test $(PACKAGES)
@@ -174,8 +185,8 @@ checktypescript: $(CLIENTS_MODULES) ## check the TypeScript package: types, lint
 
 clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## run the conformance suite, and call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)
-	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
-	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
+	$(GO) build -o '$(TMP)/ringmaster-clients' ./cmd/ringmaster
+	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program='$(TMP)/ringmaster-clients'
 
 pages: $(CLIENTS_MODULES) ## use a page in Chromium and Firefox, behind nginx with TLS; LONG_PAGES=true takes minutes
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPages$$' -args -clients.nginx=$(or $(NGINX),/usr/sbin/nginx) \
@@ -210,12 +221,22 @@ quickrace: ## run the race detector on the packages that start goroutines, witho
 # The names of the tests that call testkit.Slow, and their packages. Those that take longest start first.
 SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
 SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /testkit\.Slow[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
+SUITE_TESTS   = $(shell awk -F '[ ()]' '/^func (Test|Example|Fuzz)/ {printf "|%s", $$2}' $(SUITES:=/*_test.go))
 SLOW_ALL      = ./cluster/sim ./internal/dev/doctest ./cluster ./cmd $(sort $(patsubst %/,%,$(dir $(SLOW_FILES))))
-SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_ONLY),$(SLOW_ALL)))
+SLOW_FOLDERS  = $(patsubst %/,%,$(addprefix ./,$(SLOW_ONLY:./%=%)))
+SLOW_PATTERNS = $(subst /...,,$(SLOW_FOLDERS)) $(subst /...,/%,$(SLOW_FOLDERS))
+SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_PATTERNS),$(SLOW_ALL) $(SUITES)))
 
-slow: ## run the tests that 'make test' leaves out for time
+slow: ## run the tests that 'make test' leaves out for time; SLOW_ONLY selects packages
 	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
-	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO) test -count=1 -timeout 1h -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
+	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO_TEST) -count=1 -timeout 1h -run '^($(SLOW_TESTS)$(SUITE_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
+
+stress: PACKAGES = ./cluster ./cmd
+stress: ## repeat the quick tests of PACKAGES, or those that match RUN, RUNS=10 times beside BUSY=2 busy processes
+	$(GO_TEST) -p 1 -count=1 -timeout 0 -exec "'$(CURDIR)/.ci/stress' $(or $(RUNS),10) $(BUSY)" $(PACKAGES) $(SELECT) $(TESTFLAGS)
+
+mutants: ## list the small changes of FILES that no test notices, with the flags ARGS; ARGS=-help lists them
+	$(GO) run ./internal/dev/mutants $(ARGS) $(FILES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
@@ -245,6 +266,8 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 	$(BUF) format --diff --exit-code
 
 # The linter's cache depends on the go.mod where it starts. So it starts here, in a workspace, and reuses the analyses of 'make lint'.
+# It compiles their large dependencies only for their types.
+lintmodules: export GOFLAGS += $(foreach p,k8s.io sigs.k8s.io helm.sh go.etcd.io/etcd github.com/redis,'-gcflags=$(p)/...=-dwarf=false -N -l')
 lintmodules: ## run golangci-lint, which includes vet, on the nested MODULES
 	@mkdir -p '$(TMP)' && export GOWORK='$(TMP)/lint.work' && for module in $(MODULES); do \
 	  echo "$$module" && rm -f "$$GOWORK" && $(GO) work init . "$$module" && $(GOLANGCI_LINT) run "./$$module/..." || exit 1; \
@@ -257,15 +280,15 @@ ringvet: ## check behaviors and workflows for violations of their rules
 TYPED_PYTHON := clients/python/ringmaster_client clients/python/build_backend.py examples/shop/python
 checkpython: ## lint the Python code, and check its types; needs flake8 and mypy
 	flake8 --max-line-length 140 $$(git ls-files '*.py')
-	mypy --cache-dir $(TMP)/mypy/strict --strict $(TYPED_PYTHON)
-	mypy --cache-dir $(TMP)/mypy --check-untyped-defs --ignore-missing-imports $$(git ls-files '*.py' :!clients :!examples/shop/python)
+	mypy --cache-dir '$(TMP)/mypy/strict' --strict $(TYPED_PYTHON)
+	mypy --cache-dir '$(TMP)/mypy' --check-untyped-defs --ignore-missing-imports $$(git ls-files '*.py' :!clients :!examples/shop/python)
 
 fix: ## format the code and apply automatic lint fixes
 	$(GOLANGCI_LINT) fmt ./...
 	$(GOLANGCI_LINT) run --fix ./...
 	$(BUF) format --write
 
-generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files, and the examples' types for other languages
+generate: bin/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files, and the examples' types for other languages
 	PATH="$(TMP):$$PATH" $(BUF) generate
 	$(BUF) generate --template examples/protoactor/buf.gen.yaml
 	$(GO) test ./internal/clienttypes -count=1 -run '^TestExamplesAreUpToDate$$' -update
@@ -273,11 +296,11 @@ generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto fi
 reference: ## generate the pages in docs/reference from the source
 	$(GO) test ./internal/dev/doctest -count=1 -run '^TestReference' -update
 
-$(TMP)/protoc-gen-go-$(PROTOBUF):
-	GOBIN=$(TMP) $(GO) install google.golang.org/protobuf/cmd/protoc-gen-go@$(PROTOBUF)
-	cp $(TMP)/protoc-gen-go $@
+bin/protoc-gen-go-$(PROTOBUF):
+	GOBIN='$(TMP)' $(GO) install google.golang.org/protobuf/cmd/protoc-gen-go@$(PROTOBUF)
+	cp '$(TMP)/protoc-gen-go' $@
 
-checkgenerate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## check that the generated code is up to date
+checkgenerate: bin/protoc-gen-go-$(PROTOBUF) ## check that the generated code is up to date
 	@new=$$(mktemp -d); trap 'rm -rf "$$new"' EXIT; \
 	  PATH="$(TMP):$$PATH" $(BUF) generate --output "$$new" || exit 1; \
 	  $(BUF) generate --template examples/protoactor/buf.gen.yaml --output "$$new" || exit 1; \
@@ -302,20 +325,21 @@ released: ## record the exported API of all releases, which later ones must keep
 	  find internal/dev/released -maxdepth 1 -name '*.go' ! -name doc.go -delete && mv "$$dir"/*.go internal/dev/released
 
 cover: ## show test coverage
-	$(GO) test -short -run . -coverpkg=./... -coverprofile=$(TMP)/cover.out ./...
-	$(GO) tool cover -func=$(TMP)/cover.out | tail -1
+	@mkdir -p bin
+	$(GO) test -short -run . -coverpkg=./... -coverprofile='$(TMP)/cover.out' ./...
+	$(GO) tool cover -func='$(TMP)/cover.out' | tail -1
 
 bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
-	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -count $(RUNS) -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
+	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -count $(or $(RUNS),1) -timeout 3h -args -program='$(TMP)/ringmaster' $(ARGS)
 
 writebench: build ## compare with etcd, Restate, Proto.Actor and Centrifuge, with the flags ARGS; ARGS=-help lists them
-	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-handlers .
-	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/centrifuge ./centrifuge
-	cd internal/dev/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
-	@exec $(TMP)/writebench $(ARGS)
+	cd internal/dev/writebench/peers && $(GO) build -o '$(TMP)/etcd' go.etcd.io/etcd/server/v3 && $(GO) build -o '$(TMP)/restate-handlers' .
+	cd internal/dev/writebench/peers && $(GO) build -o '$(TMP)/centrifuge' ./centrifuge
+	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
+	@exec '$(TMP)/writebench' $(ARGS)
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@for target in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \
@@ -327,9 +351,8 @@ fuzz: ## run each fuzz target for FUZZTIME
 sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
 	$(call resumable,subtests,./cluster/sim -v -run '$(SIM)' -args $(if $(SEED),-sim.seed=$(SEED),-sim.first=$(FIRST) -sim.seeds=$(SEEDS)))
 
-seeds: ## run the simulations of 'make sim' with SLICE=1 seeds that change with each commit
-	@first=$$((0x$$(git rev-parse HEAD | cut -c 1-6) + 1000)) && echo "the seeds of this commit: make sim FIRST=$$first SEEDS=$(SLICE)" && \
-	  $(GO) test ./cluster/sim -count=1 -timeout 1h -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
+seeds: ## repeat the simulations that once failed
+	GO=$(GO) .ci/seeds
 
 plants: ## check that simulations find planted defects; PLANTS=a,b selects some
 	$(call resumable,subtests,./cluster/sim -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS))

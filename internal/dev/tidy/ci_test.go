@@ -10,17 +10,19 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-// This file tests .ci/run and .ci/check.
+// This file tests the scripts in .ci.
 
 // notChecks are the targets of the Makefile that neither CI nor 'make nightly' runs, by reason.
 var notChecks = map[string][]string{
 	"runs other targets":      {"all", "check", "nightly"},
 	"a console block runs it": {"dev"},
 	"builds or publishes":     {"build", "release", "publish", "image", "package"},
-	"measures":                {"cover", "bench", "scalebench", "writebench"},
+	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench"},
 	"helps with the source":   {"help", "clean"},
 	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
 }
@@ -105,13 +107,55 @@ func TestEveryStepRuns(t *testing.T) {
 	}
 }
 
+func TestJobsFitGitHubsLimit(t *testing.T) {
+	minutes := map[string]int{}
+	for line := range strings.Lines(withSteps(t, `step() { echo "$2 $4"; }; steps`)) {
+		var job string
+		var limit int
+		if _, err := fmt.Sscan(line, &job, &limit); err != nil {
+			t.Fatal(err)
+		}
+		minutes[job] += limit
+	}
+	for job, limit := range minutes {
+		if total := minutes["setup"] + limit; total > 6*60 {
+			t.Errorf("the job %s may take %d minutes; split it", job, total)
+		}
+	}
+}
+
+func TestLastLinesNameTheFailure(t *testing.T) {
+	cases, err := txtar.ParseFile("testdata/failures.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range cases.Files {
+		log, _, _ := strings.Cut(string(c.Data), "=== failures\n")
+		if out, ok := shell(t, `.ci/explain sh -c 'printf %s "$0"; exit 1' "$1"`, log); ok || out != string(c.Data) {
+			t.Errorf("%s: succeeded: %t, with the output\n%swant\n%s", c.Name, ok, out, c.Data)
+		}
+	}
+	if out, ok := shell(t, `RUN= .ci/explain echo fine`); !ok || out != "fine\n" {
+		t.Errorf("a good command succeeded: %t, with the output %q", ok, out)
+	}
+}
+
+func TestStressStopsAtTheFirstFailure(t *testing.T) {
+	const thirdRunFails = `.ci/stress "$1" 1 sh -c 'echo ran; echo >>"$0"; [ $(wc -l <"$0") -ne 3 ]' "$2"`
+	for runs, want := range map[string]string{"2": "ran\nran\n", "5": "ran\nran\nran\nrun 3 of 5 failed\n"} {
+		if out, ok := shell(t, thirdRunFails, runs, filepath.Join(t.TempDir(), "runs")); out != want || ok != (runs == "2") {
+			t.Errorf("%s runs succeeded: %t, with the output %q; want %q", runs, ok, out, want)
+		}
+	}
+}
+
 func TestRunReportsAndResumes(t *testing.T) {
 	dir := t.TempDir()
 	record := filepath.Join(dir, "record")
 	fixed := filepath.Join(dir, "fixed")
 	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
 		steps() {
-			step ci pair fixable 1 test -e %q
+			step ci pair fixable 1 cat %q
 			step ci pair good 1 echo it ran
 			step ci alone stuck 0.001 sleep 60
 		}
@@ -124,6 +168,7 @@ func TestRunReportsAndResumes(t *testing.T) {
 		}
 	}
 	expect("good typo", false, `^[^=]*typo is not a set, job or step[^=]*$`)
+	expect("fixable", false, `=== why fixable failed\n.*\ncat: [^\n]*fixed[^\n]*\n0 passed, 1 failed\n$`)
 	expect("ci", false, `FAILED: fixable .*\nit ran\n.*passed: good \(\d+ s; CPU .*at its limit .*: stuck .*\n1 passed, 2 failed\n$`)
 	if err := os.WriteFile(fixed, nil, 0o600); err != nil {
 		t.Fatal(err)
