@@ -13,6 +13,9 @@ import (
 // noDeadline is the timeout of a poll that only its context ends.
 const noDeadline = 100 * 365 * 24 * time.Hour
 
+// pollMargin is the time that a poll needs after its wait. A master ends waits only every 200 ms, and then asks a majority.
+const pollMargin = 250 * time.Millisecond
+
 // awaitChange polls a query until its reply differs from the cursor's, and moves the cursor there.
 func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *actors.LiveCursor) ([]byte, error) {
 	for {
@@ -43,10 +46,16 @@ func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *
 // pollWait is how long a poll waits at the master. It ends before the context, because only the end
 // of a wait confirms the master and refreshes a reply that depends on the time.
 func pollWait(ctx context.Context) time.Duration {
-	if deadline, ok := ctx.Deadline(); ok {
-		return max(min(time.Until(deadline), 2*protocol.LiveWaitMax)*3/4, time.Millisecond)
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return protocol.LiveWaitMax
 	}
-	return protocol.LiveWaitMax
+	left := min(time.Until(deadline), 2*protocol.LiveWaitMax)
+	wait := left * 3 / 4
+	if left > pollMargin { // otherwise no wait is short enough, and the shortest would only multiply the polls
+		wait = min(wait, left-pollMargin)
+	}
+	return max(wait, time.Millisecond)
 }
 
 // waitsForChange reports whether a call is a poll whose caller has a reply already. Such a call has no

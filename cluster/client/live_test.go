@@ -100,3 +100,20 @@ func TestLiveQueryEnds(t *testing.T) {
 		})
 	}
 }
+
+// A master ends waits only every 200 ms. If deadlines repeat at a multiple of that, a poll that misses its end is followed by
+// others that miss it too.
+func TestPollLeavesTheMasterTimeToEndItsWait(t *testing.T) {
+	const ms = time.Millisecond
+	for left, want := range map[time.Duration]time.Duration{
+		0: ms, 200 * ms: 150 * ms, 251 * ms: ms, 400 * ms: 150 * ms, 600 * ms: 350 * ms, 1000 * ms: 750 * ms, 4000 * ms: 3000 * ms,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), left)
+			defer cancel()
+			if got := pollWait(ctx); got != want {
+				t.Errorf("with %v left: got a wait of %v, want %v", left, got, want)
+			}
+		})
+	}
+}
