@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -167,4 +168,12 @@ func TestMessageGoesToTheCurrentCommandOfItsSubscription(t *testing.T) {
 	if r.done["hello"] != 1 {
 		t.Errorf("these ran: %v; want the message once", r.done)
 	}
+}
+
+func TestMasterRedirectsRequestsOfOtherPartitionsWhileItServes(t *testing.T) {
+	p := newProbe(t)
+	got := &pending{}
+	req := &call.Request{Partition: probePartition + 1, Call: p.query().Call, Done: func(r *messages.Reply) { got.Reply = r }}
+	p.want("serves", p.serves(req), false)
+	p.want("reply", probeReplies{got}, "NOT_MASTER")
 }

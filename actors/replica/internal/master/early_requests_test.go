@@ -2,8 +2,11 @@ package master
 
 import (
 	"testing"
+	"time"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -103,4 +106,21 @@ func TestEarlyRequestsAreLimited(t *testing.T) {
 			t.Errorf("request %d got %v; want it to wait: %v", i, got, c.waits)
 		}
 	}
+}
+
+func TestEarlyRequestWaitsForAPauseAndKeepsItsDeadline(t *testing.T) {
+	f := newLoadingFixture(t, shared.Limits{})
+	f.env.LargeRequests.Add(requestBytesMax(f.env) + 1) // a small request needs none of that memory
+	got := &pending{}
+	deadline := f.now + int64(time.Minute)
+	req := &call.Request{Call: command("x", "Add", 1, 0), Deadline: deadline, Done: func(r *messages.Reply) { got.Reply = r }}
+	f.Request(req)
+	wantExactly(t, "deadline", req.Deadline, deadline)
+	f.finishLoading()
+	f.Hold(1, "id", 0, func(*messages.HeldPartition, *rows.View) {})
+	f.passes()
+	wantStatuses(t, "waits", got)
+	f.backups.endPause("")
+	f.passes()
+	wantStatuses(t, "1", got)
 }

@@ -3,13 +3,16 @@ package master
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -157,4 +160,31 @@ func TestErasuresWriteNoNewFieldsBeforeTheirLevels(t *testing.T) {
 	p.want("turns without a note", len(p.lastEntry().GetTurns()), 1)
 	p.run(p.script("send"), p.erasure())
 	p.want("sender", p.lastTurn().GetErasure().GetSends()[0].GetSender(), 0)
+}
+
+func TestOnlyAnActorsOwnErasureRemovesItFromReports(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("timer:fail"))
+	p.wait(10 * time.Second)
+	p.contention.add(p.actorID(), lockCost{waits: 1})
+	p.erased(&messages.Turn{Kind: "probe", Key: "x", Offset: 1}, p.state.Applied)
+	p.want("contended actors after an erasure of answers", len(p.contention.current), 1)
+	p.run(p.erasure())
+	p.want("after the actor's erasure", len(p.contention.current), 0)
+	p.ticks(1)
+	p.wantNoTimers()
+}
+
+func TestTopicsErasureWaitsForTheSendsOfAllTopicsOfItsPartition(t *testing.T) {
+	p := newProbe(t)
+	topic := actors.ActorID{Kind: protocol.TopicKind, Key: "news"}
+	p.want("sender", p.erasedSender(topic), allTopics(probePartition))
+	req := &call.Request{Partition: probePartition, Call: &messages.Call{}}
+	erasing := p.ledger.newTurn(req)
+	erasing.Method = &actors.Method{Name: protocol.TopicErase}
+	a := &activation{Activation: turns.Activation{ID: topic, Behavior: counter()}, pt: p.partition()}
+	p.recorder.record(a, erasing, &actors.Effects{}, &messages.Reply{})
+	first := p.pipeline.open.entry.GetTurns()[0]
+	p.want("erased actor", actorOf(first), allTopics(probePartition))
+	p.want("its offset", first.GetOffset(), 1)
 }

@@ -8,9 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -117,6 +120,7 @@ func TestEndOfATimerFiresTheNextUnlessTheMasterIsBlocked(t *testing.T) {
 	const count = timers.PerActor + 1
 	for name, block := range map[string]func(*probe){
 		"":         func(*probe) {},
+		"reset":    (*probe).reset,
 		"transfer": func(p *probe) { p.mode.Set(shared.BlockTransferring, true) },
 		"pause":    func(p *probe) { p.table.PausedWork = &messages.PausedWork{Classes: []string{protocol.PauseTimers}} },
 	} {
@@ -262,4 +266,77 @@ func TestTimerWaitsWhileOtherWorkHasAllSlots(t *testing.T) {
 	}
 	p.ticks(1)
 	p.want("with one", p.run(p.query()), "a")
+}
+
+func TestTimerOfAMissingKindOutlastsDamage(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a timer:b"))
+	p.flush()
+	delete(p.env.Cfg.Behaviors, "probe")
+	p.failOver()
+	p.ticks(3)
+	p.env.Cfg.Store = probeStore{p.store, rows.TimerPrefix(p.partition().Space, p.actorID()), &rows.DamageError{}}
+	p.wait(10 * time.Second)
+	p.env.Cfg.Store = p.store
+	p.want("failing", p.failingTimers(), "[x t Do]")
+	p.wantSettled()
+}
+
+func TestDiscardOfATimerWaitsForAPreparedTurnOfAMissingKind(t *testing.T) {
+	for locked, want := range map[bool]string{false: "OK", true: "OVERLOADED"} {
+		p := newProbe(t)
+		p.run(p.script("timer"))
+		due := &timers.Due{Hint: timers.Hint{At: p.activation().timers[0].GetTimer().GetDue(), Actor: p.actorID(), Name: "t", Offset: 1}}
+		p.failOver()
+		a := p.active.get(p.partition(), p.actorID(), placeholder("probe", 1))
+		if locked {
+			a.prepared = &preparedTurn{}
+		}
+		got := &pending{}
+		fired := &messages.Fired{Name: due.Name, Due: due.At, GiveUp: true}
+		p.firing.fireWithoutKind(due, p.ledger.startFiring(probePartition, a.ID, fired, func(r *messages.Reply) { got.Reply = r }))
+		p.passes()
+		p.want("reply", probeReplies{got}, want)
+	}
+}
+
+func TestMasterRemembersTheLastPauseOfTimers(t *testing.T) {
+	p := newProbe(t)
+	p.table.PausedWork = &messages.PausedWork{Classes: []string{protocol.PauseTimers}}
+	p.ticks(2)
+	p.table.PausedWork = nil
+	p.ticks(1)
+	p.want("tick", p.firing.pausedAt, 2)
+}
+
+func TestRequeuedCommandKeepsItsArrival(t *testing.T) {
+	p := newExpiringProbe(t)
+	p.occupy(p.script("b"))
+	a := p.activation()
+	running := a.running.requests[0]
+	want := running.arrived
+	p.now += int64(time.Hour)
+	p.runner.noteArrival(a, running)
+	p.want("arrival", running.arrived, want)
+}
+
+func TestScheduleRunsOnlyWhileANodeDeclaresIt(t *testing.T) {
+	p := newProbe(t, actors.Schedule(probeDo, "x", wrapperspb.String("a"), actors.Every(time.Hour)))
+	startWatcher := func() {
+		p.host.schedules = timers.NewScheduleWatcher(p.env.Node)
+		p.failOver()
+		p.ticks(3)
+		p.now += int64(time.Hour)
+		p.ticks(3)
+	}
+	p.table.Members = []*messages.Member{{NodeId: "A"}}
+	startWatcher()
+	p.want("runs", p.ran, "[a]")
+	p.table.Members = append(p.table.Members, &messages.Member{NodeId: "down"})
+	p.env.Cfg.SchedulesOf = func(string) ([]*messages.DeclaredSchedule, bool) { return nil, false }
+	p.deploy()
+	startWatcher()
+	p.want("runs without a declaration", p.ran, "[a]")
+	p.want("waiting timers", len(p.failingWork(listFailingWork).GetWork()), 1)
+	p.wantSettled()
 }

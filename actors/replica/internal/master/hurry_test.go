@@ -113,3 +113,36 @@ func TestHurriedSendStillWaitsForABusyActor(t *testing.T) {
 	f.wantConflicts(t, 0)
 	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
 }
+
+func TestSearchForACycleReturnsTheNewestSendOfItsTransaction(t *testing.T) {
+	p := newProbe(t)
+	sendTo := func(key string) *turn { return p.ledger.newTurn(&call.Request{Call: p.script("").to(key).Call}) }
+	hold := func(own *turn, next string) *preparedTurn {
+		a := p.active.get(p.partition(), own.actor(), p.env.Cfg.Behaviors["probe"])
+		a.prepared = &preparedTurn{turn: own, held: true, next: sendTo(next)}
+		return a.prepared
+	}
+	first := hold(sendTo("a"), "b")
+	second := hold(first.next, "c")
+	wantExactly(t, "while c is not active", p.transactions.sendInCycle(first), nil)
+	p.transactions.hurry(first)
+	p.transactions.passHurry()
+	second.next.patient = true
+	p.transactions.endPatience(second.next)
+	p.want("patient", second.next.patient, false)
+	other := hold(sendTo("c"), "a")
+	wantExactly(t, "in a cycle", p.transactions.sendInCycle(first), second.next)
+	other.decision = &decision{}
+	wantExactly(t, "once c is decided", p.transactions.sendInCycle(first), nil)
+}
+
+func TestQueryRunsOnceTheHurriedSendBeforeItHasLost(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.call(lockOf("a", f.now))
+	send := f.call(atomicOf("far", "a", "", f.now+1, true))
+	behind := f.call(lockOf("a", f.now+2))
+	wantStatuses(t, "waits waits", send, behind)
+	f.transactions.endPatience(f.activeCounter("a").queue[0])
+	f.passes()
+	wantStatuses(t, "ABORT_CONFLICT 0", send, behind)
+}

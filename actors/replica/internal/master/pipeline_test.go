@@ -153,3 +153,116 @@ func TestTurnsWaitForTheirRoundUnlessABackupWaitsForThem(t *testing.T) {
 	p.want("during a pause", fmt.Sprint(got, p.Gathering()), "OK a a false")
 	p.want("turns in flight after the commit", rounds.inFlight, 0)
 }
+
+func TestStepsShareABatchBehindAllTurns(t *testing.T) {
+	p := newProbe(t)
+	line := p.pipeline
+	first := line.queueBatch()
+	p.want("woken", p.env.Woken, true)
+	first.bytes = p.env.Cfg.Limits.EntryBytes/2 - 1
+	p.want("a batch with room is shared", line.queueBatch() == first, true)
+	first.bytes++
+	second := line.queueBatch()
+	withTurn := line.open
+	line.addTurn(&messages.Turn{})
+	last := line.queueBatch()
+	p.want("queue", line.queue, []*batch{first, second, withTurn, last})
+	p.want("term", last.entry.GetTerm(), p.env.Term)
+	p.want("a batch is found by its number", line.batch(withTurn.number) == withTurn, true)
+}
+
+func TestPartialBatchesTakeNoRound(t *testing.T) {
+	p := newProbe(t)
+	line := p.pipeline
+	line.proposed(&batch{partial: true})
+	for range p.env.RoundsInFlight() {
+		p.want("full with a round left", line.full(), false)
+		line.proposed(&batch{})
+	}
+	for _, want := range []bool{true, false} {
+		line.committed()
+		p.want("full", line.full(), want)
+	}
+}
+
+func TestBatchSealsSeveralActors(t *testing.T) {
+	p := newProbe(t)
+	b := p.pipeline.open
+	b.seal(counterNamed("a"))
+	b.seal(counterNamed("b"))
+	p.pipeline.makeWay(counterNamed("c"))
+	p.want("closed for another actor", len(p.pipeline.queue), 0)
+	p.pipeline.makeWay(counterNamed("a"))
+	p.want("closed, partial and urgent", fmt.Sprint(len(p.pipeline.queue), b.partial, b.urgent), "1 true true")
+}
+
+func TestOnlyStepsOfARestoreLeaveOtherPartitionsFree(t *testing.T) {
+	p := newProbe(t)
+	for name, tc := range map[string]struct {
+		fill func(*pipeline)
+		want string
+	}{
+		"nothing":  {func(*pipeline) {}, "true false false"},
+		"turn":     {func(l *pipeline) { l.addTurn(&messages.Turn{}) }, "false true true"},
+		"proposal": {func(l *pipeline) { l.proposed(&batch{}) }, "false true true"},
+		"restore":  {func(l *pipeline) { l.queueBatch().entry.Restore = &messages.RestoreStep{Partition: 2} }, "false false true"},
+	} {
+		l := newPipeline(p.env, 1, 2)
+		tc.fill(l)
+		p.want("empty and busy with "+name, fmt.Sprint(l.empty(), l.busyFor(p.state.PartitionAt(1)), l.busyFor(p.partition())), tc.want)
+	}
+}
+
+// onceRefusingLog refuses only the next proposal.
+type onceRefusingLog struct{ *fakeLog }
+
+func (l onceRefusingLog) Propose(data []byte) (uint64, error) {
+	defer func() { l.refuse = false }()
+	return l.fakeLog.Propose(data)
+}
+
+func TestQueuedBatchesAreProposedUntilOneIsRefused(t *testing.T) {
+	for refuses, want := range map[bool]int{false: 2, true: 0} {
+		p := newProbe(t)
+		p.env.Cfg.Limits.EntryBytes, p.env.Cfg.Limits.RoundsInFlight = 1, 2
+		got := p.submit(p.script("a"), p.script("b"))
+		before := len(p.log.entries)
+		p.mode.Set(shared.BlockResetting, true)
+		p.passes()
+		p.want("batches that a blocked master keeps", len(p.pipeline.queue), 2)
+		p.mode.Set(shared.BlockResetting, false)
+		p.Master.log, p.log.refuse = onceRefusingLog{p.log}, refuses
+		p.Propose()
+		p.want("proposals", len(p.log.entries)-before, want)
+		p.want("both are redirected", got.String() == "NOT_MASTER NOT_MASTER", refuses)
+	}
+}
+
+func TestOnlyEntriesWithAnswersTagThem(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	p.want("without an answer", p.lastEntry().GetTagsAnswers(), false)
+	p.run(p.script("a").withKey(1))
+	p.want("with one", p.lastEntry().GetTagsAnswers(), true)
+}
+
+// longPoll returns a call that waits for the next value of the actor x.
+func (p *probe) longPoll() probeCall {
+	c := p.query()
+	c.Follow = &messages.Follow{WaitMs: 10_000}
+	first := p.run(c)[0]
+	c.Follow.Digest = first.GetDigest()
+	return c
+}
+
+func TestCommitEndsALongPoll(t *testing.T) {
+	p := newProbe(t)
+	got := p.run(p.longPoll())
+	p.log.holdEntries = true
+	p.run(p.script("a"))
+	p.ticks(2)
+	p.want("before the commit", got, "-")
+	p.release()
+	p.ticks(2)
+	p.want("after it", got, "a")
+}

@@ -76,3 +76,22 @@ func BenchmarkEncode(b *testing.B) {
 		}
 	})
 }
+
+func TestEncoderRefusesInvalidText(t *testing.T) {
+	var enc entryEncoder
+	for _, turn := range []*messages.Turn{{Kind: "\xff"}, {Method: "\xff"}, {Caller: "\xff"}, {Asked: "\xff"}} {
+		if _, err := enc.Encode(sampleEntry(turn)); err == nil {
+			t.Errorf("{%v} was encoded, but no replica could decode it", turn)
+		}
+	}
+}
+
+func TestUsualTurnsTakeTheFastPathIntoReusedMemory(t *testing.T) {
+	for _, turn := range []*messages.Turn{{}, {Asked: "counter.Get"}, sampleTurn(1)} {
+		wantExactly(t, "ordinary", ordinary(turn), true)
+	}
+	var enc entryEncoder
+	first, _ := enc.Encode(sampleEntry(sampleTurn(64)))
+	second, _ := enc.Encode(sampleEntry(sampleTurn(1)))
+	wantExactly(t, "start of the second encoding", &second[0], &first[0])
+}

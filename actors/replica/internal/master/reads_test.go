@@ -1,6 +1,7 @@
 package master
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -174,4 +175,25 @@ func TestCheckOfTheMasterServesStaleReads(t *testing.T) {
 	p.run(p.query())
 	p.log.holdChecks = true
 	p.want("stale read without a majority", p.readStale(getOf("x")).value(), 0)
+}
+
+func TestErrorOfAQueryNeedsOneCheck(t *testing.T) {
+	p := newProbe(t)
+	p.env.Cfg.Store = probeStore{p.store, nil, errors.New("the disk fails")}
+	got := p.submit(p.query())
+	p.want("reads", len(p.reads.arrived), 1)
+	p.Propose()
+	p.Confirmed(p.log.checks[0], p.state.Applied)
+	p.want("reply", got, "UNAVAILABLE")
+	p.want("reads that wait for a commit", len(p.reads.confirmed), 0)
+}
+
+func TestQueryWaitsForTurnsOfOtherActorsUnlikeAnAsk(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	p.log.holdEntries = true
+	p.run(p.script("b").to("other"))
+	ask := p.query()
+	ask.Cause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
+	p.want("replies", p.run(p.query(), ask), "- a")
 }

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -244,4 +245,41 @@ func TestOnlyTopicsTakeSendsBack(t *testing.T) {
 			t.Errorf("%q of a %s ends as {%v}", tc.reason, tc.from, got)
 		}
 	}
+}
+
+func TestRepeatedRecallSparesLaterMessages(t *testing.T) {
+	s := newSlowSubscriber(t)
+	first := s.message(2, "slow")
+	s.takeBack(first)
+	later := s.message(3, "other")
+	s.takeBack(first)
+	wantStatuses(t, "waits", later.pending)
+	s.finish()
+	s.ticks(repetitionTicks)
+	wantStatuses(t, "TOO_EARLY", first.pending)
+}
+
+func TestRepetitionKeepsTheAnswersOfItsRecalledTurn(t *testing.T) {
+	s := newSlowSubscriber(t)
+	first := s.message(2, "slow")
+	run := s.active.pool.Running()[0].running
+	answered := run.requests[0].req
+	s.takeBack(first)
+	wantExactly(t, "the turn keeps its answered request", run.requests[0].req == answered, false)
+	earlier := &call.EarlierRuns{}
+	run.requests[0].Earlier = earlier
+	s.message(2, "slow")
+	wantExactly(t, "recalled", run.requests[0].recalled, false)
+	wantExactly(t, "earlier runs", run.requests[0].Earlier, earlier)
+	s.End()
+}
+
+func TestRunningSendOfAnActorIsNotRecalled(t *testing.T) {
+	p := newProbe(t)
+	c := p.script("a").sentBy("ann", 1, 0)
+	got, finish := p.occupy(c)
+	c.GetCause().GetDelivery().GiveUp = "too late"
+	got = append(got, p.run(c)...)
+	finish()
+	p.want("replies", got, "a a")
 }

@@ -12,7 +12,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -336,4 +339,45 @@ func TestCanceledTimerGetsNoTrace(t *testing.T) {
 	p.run(p.script("timer"))
 	p.runTraced(p.script("cancel-timer"), 0)
 	p.want("trace", p.lastTurn().GetTimers()[0].GetTrace(), "<nil>")
+}
+
+func TestTurnOfASubscriptionNotifiesItsDeliverer(t *testing.T) {
+	p := newProbe(t)
+	var notified []string
+	p.env.Cfg.Subscription = func(key string) { notified = append(notified, key) }
+	p.run(p.script("a"))
+	id := actors.ActorID{Kind: actors.SubscriptionKind, Key: "cursor"}
+	a := &activation{Activation: turns.Activation{ID: id, Behavior: counter()}, pt: p.partition()}
+	p.recorder.record(a, p.turnOf(guard.Command), &actors.Effects{}, &messages.Reply{})
+	p.want("notified", notified, "[cursor]")
+}
+
+func TestErrorOfATaskCountsForItsEntry(t *testing.T) {
+	p := newProbe(t)
+	done := &messages.WorkDone{}
+	cause := &messages.Cause{Cause: &messages.Cause_Work{Work: done}}
+	p.want("a success", p.recorder.recordCause(&messages.Turn{}, cause), causeOverhead)
+	done.Error = &messages.Rejection{Message: "some reason"}
+	p.want("a failure", p.recorder.recordCause(&messages.Turn{}, cause), causeOverhead+proto.Size(cause))
+}
+
+func TestIndexChangesShareTheEntryOfTheirTurn(t *testing.T) {
+	p := newProbe(t, actors.Index("value"))
+	for _, step := range []struct {
+		call probeCall
+		want []messages.IndexOperation
+	}{
+		{p.script("a"), []messages.IndexOperation{apply.IndexPut}},
+		{p.script("b"), []messages.IndexOperation{apply.IndexDelete, apply.IndexPut}},
+		{p.script("put:c"), nil},
+		{p.deletion(), []messages.IndexOperation{apply.IndexDelete}},
+	} {
+		p.run(step.call)
+		var got []messages.IndexOperation
+		for _, c := range p.lastEntry().GetIndexes() {
+			got = append(got, c.GetOperation())
+			p.want("offset", c.GetOffset(), 1)
+		}
+		p.want(step.call.String(), got, step.want)
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -310,4 +311,25 @@ func TestTurnsThatSawRefusedEffectsRunAgain(t *testing.T) {
 	p.ticks(1)
 	p.env.Cfg.Limits.WaitingTaskBytes = 1
 	p.want("replies", p.run(p.script("a"), p.script("lost task"), p.script("b")), "a OVERLOADED ab")
+}
+
+func TestCommandDoesNotPassDamagedRows(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	p.damage(rows.BucketPrefix(p.partition().Space, p.actorID())).Lost = true
+	_, _, damage := p.env.Cfg.Store.Get(rows.BucketPrefix(p.partition().Space, p.actorID()))
+	for c, want := range map[probeCall]string{p.script(""): "false false", p.deletion(): "true false"} {
+		run := &turnRun{act: &activation{}, requests: []*turn{p.ledger.newTurn(&call.Request{Call: c.Call})}}
+		run.Make(1)
+		run.Turns[0].Err = damage
+		p.want("second and third run", fmt.Sprint(p.runner.runsAgain(run, 0), p.runner.runsAgain(run, 0)), want)
+	}
+}
+
+func TestHandlerGetsTheTraceOfItsCall(t *testing.T) {
+	p := newProbe(t)
+	c := p.script("a")
+	c.Trace = &messages.TraceContext{Hops: 3}
+	p.occupy(c)
+	wantProtoText(t, p.activation().running.Turns[0].Trace, "hops:3")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -81,4 +82,56 @@ func TestRunningRequestKeepsItsSession(t *testing.T) {
 		f.deliverAll()
 	}
 	f.wantValues(t, map[string]int64{"a": 1, "b": 1, "c": 1, "d": 1})
+}
+
+func TestEvictionSparesSessionsThatAreInUse(t *testing.T) {
+	for name, tc := range map[string]struct {
+		session session
+		running bool
+		// want has the sessions that are left, and whether a write is needed, after each of two trims.
+		want string
+	}{
+		"stored":                {session{Session: apply.Session{Touched: 1}}, false, "[0 false 0 false]"},
+		"stored and used again": {session{Session: apply.Session{Touched: 1}, reused: true}, false, "[1 false 0 false]"},
+		"written":               {session{changed: new(uint64(5))}, false, "[0 false 0 false]"},
+		"unwritten":             {session{changed: new(uint64(6))}, false, "[1 true 1 true]"},
+		"not proposed":          {session{changed: new(uint64(0))}, false, "[1 true 1 true]"},
+		"running":               {session{seen: true}, true, "[1 false 1 false]"},
+		"unwritten and running": {session{changed: new(uint64(6))}, true, "[1 false 1 false]"},
+	} {
+		f := newFixture(t, shared.Limits{SessionBytes: 1})
+		f.state.Stored = 5
+		ss, s := f.sessions, &tc.session
+		ss.byID[sessionID{}], ss.fresh = s, []*session{s}
+		ss.weigh(s)
+		if tc.running {
+			s.running.Add(1, &turn{})
+		}
+		var got []any
+		for range 2 {
+			flush := ss.trim()
+			got = append(got, len(ss.byID), flush)
+		}
+		wantExactly(t, name, fmt.Sprint(got), tc.want)
+	}
+}
+
+func TestWriteIsNeededOnlyIfEvictionsFreeTooLittle(t *testing.T) {
+	for _, enough := range []bool{false, true} {
+		p := newProbe(t)
+		p.run(p.script("a").withKey(1))
+		p.env.Cfg.Limits.SessionBytes = p.sessions.bytes
+		other := p.sessions.get(p.partition(), []byte("other"))
+		other.seen, other.reused = true, !enough
+		p.want("a write is needed", p.sessions.trim(), !enough)
+	}
+}
+
+func TestKeyThatFailsAfterATickLeavesNothing(t *testing.T) {
+	p := newProbe(t)
+	_, finish := p.occupy(p.script("fail").withKey(1))
+	p.ticks(1)
+	finish()
+	p.ticks(1)
+	p.want("sessions, new ones and bytes", []int{len(p.sessions.byID), len(p.sessions.fresh), p.sessions.bytes}, "[0 0 0]")
 }

@@ -6,8 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func TestRepetitionGetsTheFirstAnswerAtEveryStage(t *testing.T) {
@@ -147,4 +150,25 @@ func TestSessionsCountForTheirAnswers(t *testing.T) {
 	p.run(p.script("fail").withKey(1))
 	p.flush()
 	p.want("sessions after a write of rows", len(p.sessions.byID), 1)
+}
+
+func TestAliasCannotNameASessionOfTheCluster(t *testing.T) {
+	p := newProbe(t)
+	c := p.script("a").withKey(1)
+	c.KeyAlias = notesSession(p.actorID())
+	p.recorder.addNote(p.partition(), c.GetKeyAlias(), 0)
+	p.want("bytes of a note", p.pipeline.open.bytes, turnOverhead)
+	p.want("reply", p.run(c), "a")
+}
+
+func TestSessionOfASendStoresNoSecondDigest(t *testing.T) {
+	for _, r := range []turns.Request{{Delivery: &messages.Delivery{}}, {Atomic: &messages.AtomicSend{}}} {
+		wantExactly(t, "content", (&turn{Request: r, digest: 1, canonical: 2}).storedContent(), 0)
+	}
+}
+
+func TestRejectionCountsAsKeptAlthoughItsReplyWasDropped(t *testing.T) {
+	got := newProbe(t).dedup.replyOf(&apply.Answer{Dropped: true, Rejection: &messages.Rejection{Code: "no"}})
+	wantExactly(t, "code", got.GetCode(), actors.CodeRejected)
+	wantExactly(t, "dropped", got.GetReplyDropped(), false)
 }

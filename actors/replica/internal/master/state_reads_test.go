@@ -1,10 +1,13 @@
 package master
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -79,4 +82,84 @@ func TestReadsAfterAResetRunNoTurn(t *testing.T) {
 	if running := s.runner.stateReads.running; running != 0 {
 		t.Errorf("%d batches count as running", running)
 	}
+}
+
+// holdStateReads starts a term with all rows written. It returns a function that runs and counts the batches of reads that have started.
+func (p *probe) holdStateReads() (read func() int) {
+	p.flush()
+	p.failOver()
+	var started []func()
+	p.env.Cfg.Background = func(f func()) { started = append(started, f) }
+	return func() int {
+		batches := started
+		started = nil
+		for _, f := range batches {
+			f()
+		}
+		p.passes()
+		return len(batches)
+	}
+}
+
+func TestBackgroundReadNeverBringsBackAnOldState(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	read := p.holdStateReads()
+	got, finish := p.occupy(p.query().to("busy"))
+	got = append(got, p.run(p.script("b"), p.script("panic"), p.script("c"))...)
+	p.want("batches", read(), 1)
+	p.want("replies", got, "- ab FAILED abc")
+	finish()
+	p.wantSettled()
+}
+
+func TestLargeStatesEndABatchOfReads(t *testing.T) {
+	p := newProbe(t)
+	queries := []probeCall{p.query()}
+	for _, key := range []string{"a", "b", "c"} {
+		p.run(p.script(strings.Repeat(key, stateBatchBytes/2)).to(key))
+		queries = append(queries, p.script("reject").to(key))
+	}
+	read := p.holdStateReads()
+	got := p.run(queries...)
+	for _, want := range []string{"OK REJECTED REJECTED -", "OK REJECTED REJECTED REJECTED"} {
+		p.want("batches", read(), 1)
+		p.want("replies", got, want)
+	}
+}
+
+func TestReadsOfStatesWaitForMemory(t *testing.T) {
+	p := newProbe(t)
+	read := p.holdStateReads()
+	p.run(p.script("a"))
+	p.wantSettled()
+	p.env.Cfg.Limits.UnwrittenBytes = 1
+	got := p.run(p.query(), p.query().to("cold"))
+	p.want("batches", read(), 0)
+	p.want("the master asks for a write", p.log.flushes > 0, true)
+	p.flush()
+	p.ticks(1)
+	p.want("batches after it", read(), 1)
+	p.want("replies", got, "a OK")
+}
+
+func TestLoopDoesNotRepeatABackgroundRead(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	p.holdStateReads()
+	key := rows.ActorKey(p.partition().Space, p.actorID())
+	p.env.Cfg.Background = func(read func()) {
+		read()
+		p.env.Cfg.Store = probeStore{p.store, key, errors.New("a second read")}
+	}
+	p.want("replies", p.run(p.query().to("other"), p.query()), "OK a")
+}
+
+func TestReadAfterTheTermCountsForNoMemory(t *testing.T) {
+	p := newProbe(t)
+	read := p.holdStateReads()
+	p.run(p.query().to("other"), p.query())
+	p.End()
+	p.want("batches", read(), 1)
+	p.want("memory", p.env.Active.Load(), 0)
 }

@@ -376,3 +376,14 @@ func TestActorWithUnreadableWatchersCountsAsWatched(t *testing.T) {
 		wantExactly(t, "watched", f.verdicts.isWatched(pt, counterNamed("a")), want)
 	}
 }
+
+func TestFailedSendStopsCountingOnceItSucceeds(t *testing.T) {
+	p := newProbe(t)
+	c := p.script("fail").sentBy("ann", 1, 0)
+	p.run(c)
+	e := p.verdicts.actors[p.actorID()]
+	p.want("failing sends", len(e.sends), 1)
+	p.cured = true
+	p.run(c)
+	p.want("after the success", len(e.sends), 0)
+}
