@@ -5,9 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
-	"runtime"
 	"strconv"
-	"syscall"
 )
 
 // This file reserves ports for tests and chaos runs, which may share a machine.
@@ -24,30 +22,15 @@ const (
 
 // ClaimPorts reserves a block of free loopback ports until release, and returns the first one.
 func ClaimPorts(ctx context.Context) (first int, release func(), err error) {
-	// A process that starts during a probe inherits its socket, and keeps the port busy until its exec. On macOS, package
-	// net takes this lock itself.
-	if runtime.GOOS == "linux" {
-		syscall.ForkLock.RLock()
-		defer syscall.ForkLock.RUnlock()
-	}
-	var lc net.ListenConfig
-	listen := func(port int) (net.Listener, error) {
-		return lc.Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(port))
-	}
 	for _, block := range rand.Perm((to - from) / step) {
 		first := from + block*step
-		claim, err := listen(first + PortsPerBlock)
+		claim, err := listenAt(ctx, first+PortsPerBlock)
 		if err != nil {
 			continue
 		}
 		free := true
 		for port := first; free && port < first+PortsPerBlock; port++ {
-			var l net.Listener
-			l, err = listen(port)
-			if err == nil {
-				err = l.Close()
-			}
-			free = err == nil
+			free = portIsFree(ctx, port)
 		}
 		if free {
 			return first, func() { claim.Close() }, nil
@@ -55,4 +38,9 @@ func ClaimPorts(ctx context.Context) (first int, release func(), err error) {
 		claim.Close()
 	}
 	return 0, nil, errors.New("no free block of ports")
+}
+
+func listenAt(ctx context.Context, port int) (net.Listener, error) {
+	var lc net.ListenConfig
+	return lc.Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(port))
 }

@@ -39,9 +39,20 @@ func TestPortBlocksAreExclusive(t *testing.T) {
 	}
 }
 
+func TestPortWithAListenerIsNotFree(t *testing.T) {
+	l, err := listenAt(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if portIsFree(t.Context(), l.Addr().(*net.TCPAddr).Port) {
+		t.Errorf("%s counts as free", l.Addr())
+	}
+}
+
 func TestClaimedPortsAreFreeWhileProcessesStart(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("ClaimPorts holds back new processes only on Linux")
+		t.Skip("elsewhere, a new process can keep a probed port busy")
 	}
 	var starting sync.WaitGroup
 	t.Cleanup(starting.Wait)
