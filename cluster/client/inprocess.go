@@ -40,6 +40,14 @@ type localNode struct {
 }
 
 func (l *localNode) send(op *operation, due int64) bool {
+	// The node keeps the call, so it gets a copy. Once the operation is in flight, a sweep may change it for another attempt.
+	call := &messages.Call{
+		Kind: op.call.GetKind(), Key: op.call.GetKey(), Method: op.call.GetMethod(), Payload: op.call.GetPayload(),
+		Request: op.call.GetRequest(), TimeoutMs: op.call.GetTimeoutMs(), Query: op.call.GetQuery(),
+		IdempotencyKey: op.call.GetIdempotencyKey(), Question: op.call.GetQuestion(), Partition: op.call.GetPartition(),
+		MaxLagMs: op.call.GetMaxLagMs(), MinIndex: op.call.GetMinIndex(), Delete: op.call.GetDelete(), Trace: op.call.GetTrace(),
+		KeyAlias: op.call.GetKeyAlias(), Follow: op.call.GetFollow(),
+	}
 	l.mu.Lock()
 	if l.closed {
 		l.mu.Unlock()
@@ -47,14 +55,7 @@ func (l *localNode) send(op *operation, due int64) bool {
 	}
 	id := l.inflight.put(op, due)
 	l.mu.Unlock()
-	// The node keeps the call, and another attempt may follow: give it a copy.
-	call := &messages.Call{
-		Id: id, Kind: op.call.GetKind(), Key: op.call.GetKey(), Method: op.call.GetMethod(), Payload: op.call.GetPayload(),
-		Request: op.call.GetRequest(), TimeoutMs: op.call.GetTimeoutMs(), Query: op.call.GetQuery(),
-		IdempotencyKey: op.call.GetIdempotencyKey(), Question: op.call.GetQuestion(), Partition: op.call.GetPartition(),
-		MaxLagMs: op.call.GetMaxLagMs(), MinIndex: op.call.GetMinIndex(), Delete: op.call.GetDelete(), Trace: op.call.GetTrace(),
-		KeyAlias: op.call.GetKeyAlias(), Follow: op.call.GetFollow(),
-	}
+	call.Id = id
 	l.node.Submit(call, func(r *messages.Reply) {
 		l.mu.Lock()
 		op := l.inflight.take(id)
