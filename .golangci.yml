@@ -145,6 +145,10 @@ linters:
       - path: _test\.go
         linters: [revive]
         text: "exported:"
+      # These tests compare lists of results as text, such as "OK OK FAILED".
+      - path: ^(actors/replica/internal/master/.*|cluster/internal/presence/scenario|internal/dev/tidy/ci)_test\.go$
+        linters: [dupword]
+        source: ^\s*[^\s/]
       # Speed does not matter in tests.
       - path: _test\.go
         linters: [modernize]

@@ -280,6 +280,7 @@ type transactionSpan struct {
 func (s *transactionSpan) StartSpan(*messages.TraceContext, actors.SpanKind, string, ...any) actors.TraceSpan {
 	return s
 }
+
 func (s *transactionSpan) Context() *messages.TraceContext {
 	return &messages.TraceContext{Sampled: true}
 }
