@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,7 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
-	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -104,21 +104,43 @@ func (v *vault) calls(n int64) {
 	waitFor(v.t, "calls to be answered", func() bool { return v.done.Load() >= want })
 }
 
-// The environment names the store, so these tests can't be parallel.
+// outage is a location in a store that fails on request.
+type outage struct {
+	location string
+	fault    atomic.Pointer[s3test.Fault]
+}
+
+func (o *outage) set(f s3test.Fault) { o.fault.Store(&f) }
+
+// These tests mostly wait, so they run together. The environment can name only one store.
 func TestArchiveWithOutages(t *testing.T) {
 	testkit.Slow(t)
-	for name, test := range map[string]func(*testing.T, *s3test.Server){
+	store := s3test.Start(t)
+	outages := map[string]*outage{}
+	for name, test := range map[string]func(*testing.T, *outage){
 		"survives": archiveSurvivesAnOutage, "gap": archiveClosesAGap, "erasures": erasuresWaitForTheArchive,
 	} {
+		o := &outage{location: store.Location(name)}
+		o.set(nil)
+		outages[name] = o
 		t.Run(name, func(t *testing.T) {
-			testnodes.InVirtualTime(t, func(t *testing.T) { test(t, s3test.Start(t)) })
+			t.Parallel()
+			test(t, o)
 		})
 	}
+	store.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+		for name, o := range outages {
+			if fault := *o.fault.Load(); fault != nil && strings.Contains(r.URL.String(), name) {
+				return fault(w, r)
+			}
+		}
+		return false
+	})
 }
 
 // While the store is down, a group splits, replicas move to a new node, and a node restarts. The logs
 // would be gone long before the store returns.
-func archiveSurvivesAnOutage(t *testing.T, store *s3test.Server) {
+func archiveSurvivesAnOutage(t *testing.T, store *outage) {
 	cfg := movesConfig(t)
 	cfg.Behaviors = vaultConfig(t).Behaviors
 	cfg.Dir = t.TempDir()
@@ -127,12 +149,12 @@ func archiveSurvivesAnOutage(t *testing.T, store *s3test.Server) {
 	l := startLocal(t, 3, cfg)
 	n1 := l.Node("n1")
 	v, admin := &vault{t: t}, backupAdmin{t, n1}
-	base := admin.good(admin.set(store.Location("shop"), fmt.Sprintf(`%s,"recipients":[%q]`, everySecond, s3test.Recipient))).LastGood
+	base := admin.good(admin.set(store.location, fmt.Sprintf(`%s,"recipients":[%q]`, everySecond, s3test.Recipient))).LastGood
 	v.fill(n1.Client())
 	v.load(n1.Client(), 2)
 	defer v.end()
 
-	store.SetFault(s3test.Down)
+	store.set(s3test.Down)
 	failing := admin.until("the failure shows", func(v *backups.View) bool { return v.Archive.Problem != "" })
 	v.calls(300)
 	table := n1.engine.Table()
@@ -156,7 +178,7 @@ func archiveSurvivesAnOutage(t *testing.T, store *s3test.Server) {
 		t.Errorf("the recovery point went from %v to %v without a store", failing.Archive.RecoveryPoint, during.Archive.RecoveryPoint)
 	}
 
-	store.SetFault(nil)
+	store.set(nil)
 	admin.caughtUp()
 	v.end()
 	eventuallySettled(t, "four nodes", 3, append(l.Nodes(), n4)...)
@@ -166,7 +188,7 @@ func archiveSurvivesAnOutage(t *testing.T, store *s3test.Server) {
 	}
 }
 
-func archiveClosesAGap(t *testing.T, store *s3test.Server) {
+func archiveClosesAGap(t *testing.T, store *outage) {
 	cfg := vaultConfig(t)
 	cfg.Partitions, cfg.ReplicaLimits.ArchiveLogBytes = 2, 16<<10
 	shortLogs(&cfg)
@@ -174,12 +196,12 @@ func archiveClosesAGap(t *testing.T, store *s3test.Server) {
 	v := &vault{t: t}
 	admin := backupAdmin{t, l.Nodes()[0]}
 	v.fill(admin.n.Client())
-	first := admin.good(admin.set(store.Location("shop"), everySecond+`,"keep":2`)).LastGood
+	first := admin.good(admin.set(store.location, everySecond+`,"keep":2`)).LastGood
 
 	hanging := make(chan struct{})
 	end := sync.Once{}
 	defer end.Do(func() { close(hanging) })
-	store.SetFault(func(http.ResponseWriter, *http.Request) bool {
+	store.set(func(http.ResponseWriter, *http.Request) bool {
 		<-hanging
 		return false
 	})
@@ -211,13 +233,13 @@ func archiveClosesAGap(t *testing.T, store *s3test.Server) {
 }
 
 // Erasures never stop, so the newest one is never archived. The older ones must be purged nevertheless.
-func erasuresWaitForTheArchive(t *testing.T, store *s3test.Server) {
+func erasuresWaitForTheArchive(t *testing.T, store *outage) {
 	e := startEraser(t, 1, func(cfg *Config) {
 		shortLogs(cfg)
 		cfg.Partitions, cfg.ReplicaLimits.ArchiveWaitTicks = 1, 200
 	})
 	admin := backupAdmin{t, e.Node("n1")}
-	base := admin.good(admin.set(store.Location("shop"), everySecond)).LastGood
+	base := admin.good(admin.set(store.location, everySecond)).LastGood
 	saveAndErase := func(key string, size int) {
 		_, err := e.save(key, key, size)
 		e.must(err)
@@ -237,7 +259,7 @@ func erasuresWaitForTheArchive(t *testing.T, store *s3test.Server) {
 		t.Error("the archive lacks the large state")
 	}
 
-	store.SetFault(s3test.Down)
+	store.set(s3test.Down)
 	saveAndErase(marker+"2", 2<<10)
 	e.awaitPending()
 	e.must(e.Kill())
@@ -249,10 +271,7 @@ func erasuresWaitForTheArchive(t *testing.T, store *s3test.Server) {
 // A chain ends when indexes are reused, when its segments disappear, and when the operator says so.
 func TestArchiveStartsNewChains(t *testing.T) {
 	testkit.Slow(t)
-	inVirtualTime(t, testArchiveStartsNewChains)
-}
-
-func testArchiveStartsNewChains(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cfg := testConfig(t)
 	cfg.Partitions = 2
@@ -298,10 +317,7 @@ func testArchiveStartsNewChains(t *testing.T) {
 }
 
 func TestArchiveNeedsLevel4(t *testing.T) {
-	inVirtualTime(t, testArchiveNeedsLevel4)
-}
-
-func testArchiveNeedsLevel4(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Name, cfg.Partitions = "n1", 1
 	cfg.level = new(uint32(ring.Level3))

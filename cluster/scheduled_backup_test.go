@@ -18,7 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
-	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 // yearly leaves the time of backups to the test.
@@ -154,10 +153,6 @@ func backupStatus(t *testing.T, l *Local) (summary *api.BackupStatus, alerts []s
 // is whole nevertheless, and nothing else of this cluster remains in the store.
 func TestScheduledBackupsSurviveFailures(t *testing.T) {
 	testkit.Slow(t)
-	testnodes.InVirtualTime(t, testScheduledBackupsSurviveFailures)
-}
-
-func testScheduledBackupsSurviveFailures(t *testing.T) {
 	store := s3test.Start(t)
 	location := store.Location("shop")
 	cfg := vaultConfig(t)
@@ -242,10 +237,7 @@ func testScheduledBackupsSurviveFailures(t *testing.T) {
 
 func TestScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
 	testkit.Slow(t)
-	inVirtualTime(t, testScheduledBackupsWithCertificatesAndRoles)
-}
-
-func testScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	nodes, _ := startWithRoles(t, 2)
 	admin := backupAdmin{t, nodes[1]}
@@ -273,10 +265,7 @@ func testScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
 
 func TestBackupScheduleRejectsMistakes(t *testing.T) {
 	testkit.Slow(t)
-	inVirtualTime(t, testBackupScheduleRejectsMistakes)
-}
-
-func testBackupScheduleRejectsMistakes(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
