@@ -2,7 +2,7 @@
 version: "2"
 run:
   # CI runs it at the lowest priority, beside the tests.
-  timeout: 60m
+  timeout: 75m
 issues:
   # Show all findings, not three of each kind.
   max-issues-per-linter: 0

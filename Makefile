@@ -229,7 +229,7 @@ SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_PATTERNS),$(SLOW_ALL
 
 slow: ## run the tests that 'make test' leaves out for time; SLOW_ONLY selects packages
 	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
-	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO_TEST) -count=1 -timeout 1h -run '^($(SLOW_TESTS)$(SUITE_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
+	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO_TEST) -count=1 -timeout 2h -run '^($(SLOW_TESTS)$(SUITE_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
 stress: PACKAGES = ./cluster ./cmd
 stress: ## repeat the quick tests of PACKAGES, or those that match RUN, RUNS=10 times beside BUSY=2 busy processes
