@@ -60,7 +60,8 @@ func (t *turn) changeMembers(change func(*roster)) {
 
 // noteOutage stops the grace periods for as long as the timer is late: clients could not return either.
 func (r *roster) noteOutage() {
-	if late := r.now - r.GetDue(); r.GetDue() != 0 && late > int64(protocol.OutageAfter) {
+	tolerated := min(int64(protocol.OutageAfter), r.GetGrace()) // a short outage can cover all of a short grace period
+	if late := r.now - r.GetDue(); r.GetDue() != 0 && late > tolerated {
 		libraryTurn{r.t}.Reached("an outage extended a grace period")
 		r.Outages += late
 		r.QuietUntil = r.now + int64(protocol.ReturnTime)
