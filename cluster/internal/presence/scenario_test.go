@@ -23,7 +23,7 @@ const (
 
 // Each line has a step and, after an arrow, all calls and callbacks that follow. Each client joins the actor with its name.
 //
-//	join, resume, close, drop CLIENT
+//	VERB CLIENT             join, resume, close or drop
 //	CLIENT CODE [RIGHT]     answer a member's call; the right "replayed" or "malformed" changes the reply instead
 //	lease CODE [SUBJECT]    answer the lease's call, with the number of an attachment or the name of a deleted actor
 //	tick N                  let N ticks pass
