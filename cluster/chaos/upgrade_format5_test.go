@@ -62,7 +62,9 @@ func upgradeFormat5(t *testing.T, release testkit.Release, level uint32) {
 		u.wantSameTurns(testkit.Execute(t, u.dir, newer, "rehearse", "--replay", file, "--identity-file", "key"))
 	}
 
-	restored := &format5{operating: startOperating(t, ProcessConfig{Program: newer, Nodes: 3, Partitions: 5})}
+	// The application's schedule would create an actor, and a restore needs an empty cluster.
+	empty := ProcessConfig{Program: newer, Nodes: 3, Partitions: 5, Flags: []string{"--await-restore"}}
+	restored := &format5{operating: startOperating(t, empty)}
 	restored.calls.Add(u.calls.Load()) // further calls need unused keys
 	restored.run("restore", filepath.Join(u.dir, "older.tar"))
 	restored.finishRelations("upgraded")
