@@ -73,11 +73,15 @@ func newBuilder(ctx context.Context, cfg *Config) (b *builder, err error) {
 		name, value, _ := strings.Cut(strings.TrimLeft(flag[1]+flag[2]+flag[3], "-"), "=")
 		b.flags[name] = value
 	}
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Path == b.module && !slices.Contains(notOwn, info.Path) {
-		b.adopt(info)
-		return b, nil
+	watcher := ""
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Path == b.module {
+		if !slices.Contains(notOwn, info.Path) {
+			b.adopt(info)
+			return b, nil
+		}
+		watcher = info.Path
 	}
-	b.pkg, err = b.findProgram(ctx)
+	b.pkg, err = b.findProgram(ctx, watcher)
 	return b, err
 }
 

@@ -43,8 +43,9 @@ func (b *builder) survey(ctx context.Context, fields string, args ...string) ([]
 	return b.list(ctx, nil, fields, append([]string{"-e", "-buildvcs=false", "-tags=" + b.flags["tags"]}, args...)...)
 }
 
-// findProgram returns the main package that uses package cmd: the one in the working directory, or else the module's only one.
-func (b *builder) findProgram(ctx context.Context) (string, error) {
+// findProgram returns the main package that uses package cmd: the one in the working directory, the module's only one, or else
+// the watcher's own.
+func (b *builder) findProgram(ctx context.Context, watcher string) (string, error) {
 	all, err := b.survey(ctx, "ImportPath,Name,Dir,Deps", filepath.Join(b.root, "..."))
 	if err != nil {
 		return "", err
@@ -62,6 +63,9 @@ func (b *builder) findProgram(ctx context.Context) (string, error) {
 			return p.ImportPath, nil
 		}
 		choices = append(choices, "go run "+p.ImportPath+" dev --watch")
+	}
+	if slices.ContainsFunc(all, func(p goPackage) bool { return p.ImportPath == watcher }) {
+		return watcher, nil
 	}
 	if len(all) == 0 {
 		return "", exit.Errorf(exit.Usage, "--watch found no program in %s that imports %s/cmd; check that 'go build' succeeds",

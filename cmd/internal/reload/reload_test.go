@@ -91,6 +91,13 @@ func TestProgramAndCgoAreFound(t *testing.T) {
 	if _, err := newBuilder(t.Context(), &Config{}); err == nil || !strings.Contains(err.Error(), "go run shop/admin dev --watch") {
 		t.Errorf("with two programs: got %v, want the commands that run them", err)
 	}
+	if got, err := b.findProgram(t.Context(), "shop/admin"); got != "shop/admin" {
+		t.Errorf("with the watcher among the programs: got %q, %v; want shop/admin", got, err)
+	}
+	t.Chdir("server")
+	if got, err := b.findProgram(t.Context(), "shop/admin"); got != "shop/server" {
+		t.Errorf("in the directory of another program: got %q, %v; want shop/server", got, err)
+	}
 }
 
 // The project has no proto file of its own, so the watcher must not run the generator either.
