@@ -6,13 +6,18 @@ import { chromium } from "playwright-core";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
+const firstInstalled = (...paths) => paths.find((path) => path && existsSync(path));
+
 /** executable is the installed Chromium; undefined if there is none. */
-export const executable = [process.env.CHROMIUM, "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((path) => path && existsSync(path));
+export const executable = firstInstalled(process.env.CHROMIUM, "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome");
+
+// The full browser draws its own toolbar for each page, which costs more than most tests.
+const headless = firstInstalled(process.env.CHROMIUM, "/usr/bin/chromium-headless-shell", executable);
 
 /** patience is how long tests wait for a page, in milliseconds. */
 export const patience = 120_000;
 
-export const launch = () => chromium.launch({ executablePath: executable, args: process.getuid?.() === 0 ? ["--no-sandbox"] : [] });
+export const launch = () => chromium.launch({ executablePath: headless, args: process.getuid?.() === 0 ? ["--no-sandbox"] : [] });
 
 /** open loads a page and records its errors. Requests to other hosts than this one fail the test. */
 export async function open(browser, url, options = {}) {
@@ -36,8 +41,9 @@ export async function open(browser, url, options = {}) {
 
 /** violations are the accessibility problems that axe finds. */
 export async function violations(page) {
-  const result = await page.evaluate(`${axe}; axe.run(document, { resultTypes: ["violations"] })`);
-  return result.violations.map((v) => `${v.id}: ${v.nodes.map((n) => `${n.html.slice(0, 160)} ${n.any.map((a) => a.message).join(" ")}`).join(" | ")}`);
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(`${axe}; undefined`);
+  const found = await page.evaluate(async () => (await window.axe.run(document, { resultTypes: ["violations"] })).violations);
+  return found.map((v) => `${v.id}: ${v.nodes.map((n) => `${n.html.slice(0, 160)} ${n.any.map((a) => a.message).join(" ")}`).join(" | ")}`);
 }
 
 export const tooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
