@@ -149,6 +149,31 @@ func TestStressStopsAtTheFirstFailure(t *testing.T) {
 	}
 }
 
+func TestLargeProgramsAreLinkedOnce(t *testing.T) {
+	dir := t.TempDir()
+	const linker = `#!/bin/sh
+		echo linked
+		{ echo "$3"; head -c "$4" /dev/zero; } >"$2"
+		exit "$5"`
+	if err := os.WriteFile(filepath.Join(dir, "link"), []byte(linker), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	const script = `LINK_CACHE=$1 sh .ci/tool "$1/link" -o "$1/program" $2 && head -n 1 "$1/program"`
+	for i, c := range []struct{ args, want string }{
+		{"-buildid=a/x 30000000 1", "linked\n"},
+		{"-buildid=a/x 30000000 0", "linked\n-buildid=a/x\n"},
+		{"-buildid=b/x 30000000 0", "linked\n-buildid=b/x\n"},
+		{"-buildid=a/x 30000000 0", "-buildid=a/x\n"},
+		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
+		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
+		{"-buildid= 30000000 0", "linked\n-buildid=\n"},
+	} {
+		if out, _ := shell(t, script, dir, c.args); out != c.want {
+			t.Errorf("link %d, with %s: got %q, want %q", i, c.args, out, c.want)
+		}
+	}
+}
+
 func TestRunReportsAndResumes(t *testing.T) {
 	dir := t.TempDir()
 	record := filepath.Join(dir, "record")
