@@ -78,7 +78,7 @@ QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LI
 # An outer make may have added them already.
 USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
-bench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
+bench scalebench writebench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
 
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
@@ -212,11 +212,14 @@ GOROUTINES = ./actors/loop/ $(sort $(dir $(shell grep -rlE '$(STARTS)' --include
 RACE_SLOW  = ./cluster/api/... ./cluster/gossip/ ./cluster/storage/ ./cluster/transport/
 RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|TornTail|InterruptedFirstStart|LogsAreReused|LightLoad
 
-# The race detector compiles everything again, which is faster without inlining.
-quickrace: export GOFLAGS += '-gcflags=all=-dwarf=false -l'
+# The race detector compiles everything again, which is faster without inlining; only Go's runtime is too slow without it.
+# Unsafe pointers are checked in this module; 'make race' also checks those of its dependencies.
+RACE_FLAGS = '-gcflags=all=-dwarf=false -l -d=checkptr=0' '-gcflags=$(MODULE)/...=-dwarf=false -l' \
+             $(foreach p,runtime internal/... math/bits sync/...,'-gcflags=$(p)=-dwarf=false -d=checkptr=0')
+
 quickrace: ## run the race detector on the packages that start goroutines, without most slow tests
-	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./internal/dev/%,$(GOROUTINES))
-	$(GO) test -race -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
+	$(GO) test -race $(RACE_FLAGS) -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./internal/dev/%,$(GOROUTINES))
+	$(GO) test -race $(RACE_FLAGS) -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
 
 # The names of the tests that call testkit.Slow, and their packages. Those that take longest start first.
 SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
@@ -228,6 +231,7 @@ SLOW_PATTERNS = $(subst /...,,$(SLOW_FOLDERS)) $(subst /...,/%,$(SLOW_FOLDERS))
 SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_PATTERNS),$(SLOW_ALL) $(SUITES)))
 
 slow: ## run the tests that 'make test' leaves out for time; SLOW_ONLY selects packages
+	@[ '$(SLOW_ONLY)' = % ] || $(GO) list -find $(subst %,...,$(SLOW_FOLDERS)) >/dev/null # fails for a mistyped package
 	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
 	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO_TEST) -count=1 -timeout 2h -run '^($(SLOW_TESTS)$(SUITE_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
@@ -251,6 +255,7 @@ upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestReleasedPackages$$' -args -clients.releases='$(RELEASE)' -clients.commands=1000
 
 life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story
+	@case '$(LIFE)' in *[1-9]*) ;; *) echo 'LIFE must be a duration above zero, such as 5m'; exit 1 ;; esac
 	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED)
 
 vulnerabilities: ## look for known vulnerabilities in the code that the programs reach; needs the network
