@@ -231,7 +231,7 @@ SLOW_PATTERNS = $(subst /...,,$(SLOW_FOLDERS)) $(subst /...,/%,$(SLOW_FOLDERS))
 SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_PATTERNS),$(SLOW_ALL) $(SUITES)))
 
 slow: ## run the tests that 'make test' leaves out for time; SLOW_ONLY selects packages
-	@[ '$(SLOW_ONLY)' = % ] || $(GO) list -find $(subst %,...,$(SLOW_FOLDERS)) >/dev/null # fails for a mistyped package
+	@$(foreach p,$(SLOW_FOLDERS),$(if $(wildcard $(subst %,*,$(subst /...,,$(p)))),,$(error SLOW_ONLY: no folder matches $(p))))
 	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
 	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO_TEST) -count=1 -timeout 2h -run '^($(SLOW_TESTS)$(SUITE_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
@@ -255,7 +255,7 @@ upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestReleasedPackages$$' -args -clients.releases='$(RELEASE)' -clients.commands=1000
 
 life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story
-	@case '$(LIFE)' in *[1-9]*) ;; *) echo 'LIFE must be a duration above zero, such as 5m'; exit 1 ;; esac
+	@case '$(LIFE)' in [1-9]* | 0*[1-9]*) ;; *) echo 'LIFE must be a duration above zero, such as 5m'; exit 1 ;; esac
 	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED)
 
 vulnerabilities: ## look for known vulnerabilities in the code that the programs reach; needs the network

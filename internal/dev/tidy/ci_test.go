@@ -164,6 +164,7 @@ func TestLargeProgramsAreLinkedOnce(t *testing.T) {
 		{"-buildid=a/x 30000000 0", "linked\n-buildid=a/x\n"},
 		{"-buildid=b/x 30000000 0", "linked\n-buildid=b/x\n"},
 		{"-buildid=a/x 30000000 0", "-buildid=a/x\n"},
+		{"-buildid=c/x 30000000 0 -buildid=a/x", "linked\n-buildid=c/x\n"},
 		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
 		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
 		{"-buildid= 30000000 0", "linked\n-buildid=\n"},
