@@ -66,7 +66,7 @@ func TestErasureRemovesOnlyTheEarlierDataOfItsActor(t *testing.T) {
 		act("alice", "4", 4)
 		f.check("hidden events", map[bool]string{false: "14,0", true: "0,0"}[f.eager], f.ErasedUpTo(alice), f.ErasedUpTo(bob))
 		f.check("events", "[: bob:2 : alice:4],0", f.events(), f.ErasedUpTo(alice))
-		f.check("changes", "[2 ACTOR_ERASED ACTOR_ERASED 4]", f.changes())
+		f.check("changes", "2/ACTOR_ERASED/ACTOR_ERASED/4", strings.Join(f.changes(), "/"))
 		f.check("answers", "from 1 1= 2=bob 3= 4=alice,from 1 1=,from 1 1= 2=alice", f.session("c"), f.session("idle"), f.session("back"))
 		f.commit(delivers(1, 999, false))
 		f.check("delivered erasures are purged", "[],19", f.changes(), f.Base.GetErasures().GetIndex())
@@ -102,7 +102,7 @@ func TestSendsOfAnErasureEraseAnswersElsewhere(t *testing.T) {
 			}
 		}
 		f.check(method, want+",false", erased, e.Empty())
-		f.check("for the cluster's kind, for a user's", "true,false", ErasesAnswers(actors.SubscriptionKind, method), ErasesAnswers("k", method))
+		f.check("by kind", "true,false", ErasesAnswers(actors.SubscriptionKind, method), ErasesAnswers("k", method))
 		e.Forget(5)
 		f.check("forgotten", "true", e.Empty())
 	}

@@ -57,7 +57,10 @@ func TestShortMemoryDividesWrites(t *testing.T) {
 	f.check("without", "true,true,true,[1 1 1]", f.KeepUp(), f.Behind(), f.Backlogged(), f.flush())
 	f.check("afterwards", "false,false,0,0", f.Behind(), f.KeepUp(), f.env.Unwritten.Load(), f.progress.unfolded)
 	f.commit(erasure())
-	f.disk.Edit(f.Prepare()...)
+	ahead := f.Prepare()
+	f.KeepUp()
+	f.check("the write ahead counts as unwritten", fmt.Sprint(sizeOf(ahead...)), f.env.Unwritten.Load()-f.progress.bytes)
+	f.disk.Edit(ahead...)
 	f.Written(3)
 	f.limits.UnwrittenBytes = 1000
 	f.commit(answered("alice", "d", 1, 1))
@@ -173,4 +176,24 @@ func TestClockOfAnEmptyLogStartsWithoutALeap(t *testing.T) {
 	c.Stamp(e)
 	f.env.Cfg.ClusterTime = func() (int64, bool) { return 0, false }
 	f.check("time, leap, lead over unknown clocks", "20,0,0", e.GetTime()/LeapMin, e.GetLeap(), c.Ahead())
+}
+
+// scanCounter counts the scans of a store.
+type scanCounter struct {
+	rows.Store
+	scans int
+}
+
+func (s *scanCounter) Scan(from, to []byte, visit func(key, value []byte) error) error {
+	s.scans++
+	return s.Store.Scan(from, to, visit)
+}
+
+func TestOrdinaryWriteScansNoRows(t *testing.T) {
+	f := newFixture(t)
+	store := &scanCounter{Store: f.disk}
+	f.env.Cfg.Store = store
+	f.commit(&turn{State: whole("a")}, answered("a", "c", 1, 1))
+	f.flush()
+	f.check("scans", "0", store.scans)
 }

@@ -230,6 +230,14 @@ func TestDistanceSlowsTheElectionTimer(t *testing.T) {
 	}
 	f.check("skipped ticks", fmt.Sprint(f.env.TripTicks(2)), skipped)
 	f.check("distance", "100ms,300ms", f.env.Distance.Majority, f.env.Distance.Farthest)
+	f.env.Distance = shared.Distance{Majority: time.Minute, Farthest: time.Minute}
+	for range 2*f.limits.ElectionTicks + 1 {
+		f.env.Tick++
+		f.TickElection()
+	}
+	f.settle()
+	f.check("pre-votes of a very distant slave", "[]", f.receivers(pb.MsgPreVote))
+	f.check("a replica without a node is unreachable", "true", f.roster.unreachable(9))
 	f.link("B", false)
 	f.check("without B", "200ms,true", f.roster.distance().Majority, f.roster.reachesMajority())
 	f.link("C", false)

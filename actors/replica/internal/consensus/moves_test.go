@@ -271,6 +271,7 @@ func TestOutgoingMasterYieldsToAVoterThatKnowsTheChange(t *testing.T) {
 	f.transfers.abort()
 	f.confirm(12, 2)
 	f.check("after a failure", "0,2", target(f.limits.TransferPauseTicks-1), target(1))
+	f.check("woken", "true", f.env.Woken)
 }
 
 func TestTransfersForAKindTryTheSuitableNodesInTurn(t *testing.T) {
@@ -302,4 +303,37 @@ func TestLeavingMasterTriesAnotherTargetAtOnceIfOneEnds(t *testing.T) {
 	f.Receive(&call.PeerEnds{Node: "B"})
 	f.Maintain()
 	f.check("second target", "3", f.transfers.current.to)
+}
+
+func TestDeposedMasterProposesNoChangeOrSplit(t *testing.T) {
+	for name, propose := range map[string]func(*fixture){
+		"split":   (*fixture).AdvanceSplit,
+		"change":  func(f *fixture) { f.moves.change("leave", &pb.ConfChangeV2{}) },
+		"witness": func(f *fixture) { f.moves.addWitness() },
+	} {
+		f := newMaster(t, twoPartitions)
+		f.place(1, 1, 2, 3)
+		f.step(message(pb.MsgHeartbeat, 2, 3))
+		propose(f)
+		f.check(name, "1,[],11", f.stub.ended, f.stub.splits, f.LastIndex())
+	}
+}
+
+func TestOnlyCopyMakesRoomForItsSuccessorOnItsNode(t *testing.T) {
+	successor := []*messages.ReplicaAddress{{ReplicaId: 9, NodeId: "A"}}
+	for name, c := range map[string]struct {
+		voters []uint64
+		target []*messages.ReplicaAddress
+		want   string
+	}{
+		"successor":   {[]uint64{1}, successor, "2"},
+		"two voters":  {[]uint64{1, 3}, successor, "9"},
+		"two targets": {[]uint64{1}, slices.Concat(successor, addresses(3)), "9"},
+		"itself":      {[]uint64{1}, addresses(1), "1"},
+		"other node":  {[]uint64{1}, addresses(3), "3"},
+	} {
+		f := newSlave(t, func(a *messages.AppliedRow) { a.Voters = c.voters })
+		f.roster.placement.assignment = &messages.Assignment{Replicas: addresses(2), Target: c.target}
+		f.check(name, c.want, f.roster.destination()[0].GetReplicaId())
+	}
 }
