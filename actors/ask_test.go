@@ -3,6 +3,7 @@ package actors_test
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -113,7 +114,7 @@ func TestRequestsAndAnswersShareTheLimitOfAsks(t *testing.T) {
 			peerGet.Ask(tx, "b", nil)
 			peerGet.Ask(tx, "c", wrapperspb.String("x"))
 		})
-		if strings.Contains(fmt.Sprint(err), "ask for less") != (excess > 0) {
+		if strings.Contains(fmt.Sprint(err), "more than 4194304 bytes; ask for less") != (excess > 0) {
 			t.Errorf("%d bytes above the limit: got %v", excess, err)
 		}
 	}
@@ -123,4 +124,51 @@ func TestInvalidAsks(t *testing.T) {
 	p := newAskingPeers(t)
 	p.wantFailure("does not encode", func(tx peerTx) { peerGet.Ask(tx, "b", wrapperspb.String("\xff")) })
 	p.wantFailure("is a command", func(tx peerTx) { actors.NewQuery[peerText, peerText]("peer", "Do").Ask(tx, "b", nil) })
+}
+
+func TestOnlyDifferentAsksCountTowardTheirLimit(t *testing.T) {
+	for count, want := range map[int]string{actors.AsksMax: "<nil>", actors.AsksMax + 1: "more than 64 asks"} {
+		_, err := newAskingPeers(t).do("a", actors.Input{}, func(tx peerTx) {
+			for i := range 2 * count {
+				peerGet.Ask(tx, strconv.Itoa(i%count), nil)
+			}
+		})
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%d asks: got %v, want %s", count, err, want)
+		}
+	}
+}
+
+func TestErrorOfAnAskNamesItsQuery(t *testing.T) {
+	for want, answers := range map[string]protocol.Answers{
+		"ask of peer.Get: broken":           answerOfB(&messages.Reply{Code: actors.CodeFailed, Message: "broken"}),
+		"ask of peer.Get got no answer":     answerOfB(&messages.Reply{Code: actors.CodeUnavailable}),
+		"ask of peer.Get: the reply is not": answerOfB(&messages.Reply{Code: actors.CodeOK, Payload: []byte{0xff}}),
+
+		"ask of peer.Get: the turn has already waited 16 times": {Waits: actors.AskWaitsMax},
+	} {
+		if _, err := newAskingPeers(t).do("a", actors.Input{Answers: answers}, askB); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+// A host that gets no answers passes this error on.
+func TestTurnThatLacksAnAnswerIsUnavailable(t *testing.T) {
+	_, err := newAskingPeers(t).do("a", actors.Input{}, askB)
+	if got, ok := errors.AsType[*actors.Error](err); !ok || got.Code != actors.CodeUnavailable || got.Message == "" {
+		t.Errorf("got %#v", err)
+	}
+}
+
+func TestPublisherNeedsRoomInEachTopic(t *testing.T) {
+	var in actors.Input
+	for _, code := range []actors.Code{actors.CodeOK, actors.CodeRejected} {
+		room := &protocol.Ask{Kind: protocol.TopicKind, Method: protocol.TopicRoom, Reply: &messages.Reply{Code: code}}
+		in.Answers.Asks = append(in.Answers.Asks, room)
+	}
+	_, err := newPeers(t).do("a", in, func(tx peerTx) { actors.NewTopic[peerText]("news").Publish(tx, nil) })
+	if actors.CodeOf(err) != actors.CodeOverloaded {
+		t.Errorf("got %v", err)
+	}
 }

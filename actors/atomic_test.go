@@ -81,8 +81,8 @@ func TestWhichSendsMayBeAtomic(t *testing.T) {
 		level uint32
 		want  string
 	}{
-		{query, actors.Input{}, 5, "Atomic is for commands"},
-		{compensated, actors.Input{}, 5, "has no IfRejected"},
+		{query, actors.Input{}, 5, "link.Peek: Atomic is for commands"},
+		{compensated, actors.Input{}, 5, "link.Run: an atomic send has no IfRejected"},
 		{plain, actors.Input{}, 3, "transactions (actors.Atomic)"},
 		{plain, actors.Input{}, 4, "1 <nil>"},
 		{plain, actors.Input{Atomic: &messages.AtomicSend{}}, 3, "1 <nil>"}, // the sender's node has a newer table

@@ -30,17 +30,18 @@ func TestDefinitionOfPresence(t *testing.T) {
 		return actors.Presence(peerJoin, actors.NewCommand[*actors.Departure, peerText](kind, name), time.Second)
 	}
 	for want, options := range map[string][]actors.Option{
-		"given twice":             {presence, presence},
-		"not shed.Join":           {actors.Presence(actors.NewCommand[peerText, *actors.Rights]("shed", "Join"), peerLeave, time.Second)},
-		"and shed.Leave":          {leavingBy("shed", "Leave")},
-		"names Bye":               {leavingBy("peer", "Bye")},
-		"names Get":               {leavingBy("peer", "Get"), onPeerGet},
-		"period is 999ms":         {actors.Presence(peerJoin, peerLeave, 999*time.Millisecond)},
-		"period is 24h0m1s":       {actors.Presence(peerJoin, peerLeave, 24*time.Hour+time.Second)},
-		"add actors.Presence":     {peerShout},
-		"declared twice":          {presence, peerShout, peerShout},
-		"not a broadcast's name":  {presence, actors.NewBroadcast[peerText]("peer", "a b")},
-		"belongs to another kind": {presence, actors.NewBroadcast[peerText]("shed", "Shout")},
+		"given twice":            {presence, presence},
+		"not shed.Join":          {actors.Presence(actors.NewCommand[peerText, *actors.Rights]("shed", "Join"), peerLeave, time.Second)},
+		"and shed.Leave":         {leavingBy("shed", "Leave")},
+		"names Bye":              {leavingBy("peer", "Bye")},
+		"names Get":              {leavingBy("peer", "Get"), onPeerGet},
+		"period is 999ms":        {actors.Presence(peerJoin, peerLeave, 999*time.Millisecond)},
+		"period is 24h0m1s":      {actors.Presence(peerJoin, peerLeave, 24*time.Hour+time.Second)},
+		"add actors.Presence":    {peerShout},
+		"declared twice":         {presence, peerShout, peerShout},
+		"not a broadcast's name": {presence, actors.NewBroadcast[peerText]("peer", "a b")},
+
+		"shed.Shout belongs to another kind": {presence, actors.NewBroadcast[peerText]("shed", "Shout")},
 	} {
 		wantPanic(t, "Define", want, func() { p.deploy(0, options...) })
 	}
@@ -52,7 +53,7 @@ func TestInvalidBroadcastsAndRights(t *testing.T) {
 	p.want(largest, 1, "broadcast peer/room")
 	p.want(largest+"x", 1, "the limit is 4096")
 	p.want("room: shout \xff", 1, "no JSON form")
-	p.wantFailure("another kind", func(tx peerTx) { actors.NewBroadcast[peerText]("shed", "Shout").Send(tx, nil) })
+	p.wantFailure("shed.Shout belongs to another kind", func(tx peerTx) { actors.NewBroadcast[peerText]("shed", "Shout").Send(tx, nil) })
 	p.wantFailure("no broadcast", func(tx peerTx) { actors.NewBroadcast[peerText]("peer", "Wave").Send(tx, nil) })
 	p.run("join ann@1.1")
 	for _, rights := range []*actors.Rights{{Send: []string{"Wave"}}, {Listen: []string{"Shout", "Wave"}}} {
@@ -106,6 +107,8 @@ func TestLastDepartureDeletesNoData(t *testing.T) {
 		"room: schedule": 0,
 		"room: watch b":  0,
 		"join bob@1.2":   0,
+
+		"grace 1s 1h; room: schedule": 0,
 	} {
 		newPeers(t).want(steps+"; join ann@1.1; close ann@1.1; deliver room", deletions, "deleted")
 	}
@@ -164,4 +167,37 @@ func TestRenewalReturnsOnePageOfChanges(t *testing.T) {
 		p.store("lease/1", "lease-changes", actors.OrderedKey(n), &messages.LeaseChanges{Subjects: []uint64{n}})
 	}
 	p.want("call lease/1 Renew", 1, "reply {subjects:6 subjects:10005 through:10005}")
+}
+
+func TestEachLeaseTimesOutItsOwnMembers(t *testing.T) {
+	for lease, member := range map[string]string{"lease/1": "ann", "lease/2": "bob"} {
+		p := newPeers(t)
+		p.run("join ann@1.1; join bob@2.1; send %s room (lease_expired)", lease)
+		p.want("fire room 9", 0, "to room: Leave")
+		p.want("fire room", 1, "to room: Leave")
+		p.want("deliver", 1, "handler "+member)
+	}
+}
+
+func TestAllRejectedDeparturesRemoveTheirMembers(t *testing.T) {
+	p := newPeers(t)
+	p.run("room: set x; join ann@1.1; join bob@1.2; drop ann@1.1; drop bob@1.2; fire room 10; reject")
+	p.want("deliver", 2, "- ~members")
+}
+
+func TestOutagesAddUp(t *testing.T) {
+	p := newPeers(t)
+	p.want("join ann@1.1; drop ann@1.1; wait 61s; fire room", 1, "outages:60s")
+	p.want("wait 31s; fire room", 1, "outages:90s")
+}
+
+func TestJoinThatCanSoonSucceedInvitesARetry(t *testing.T) {
+	for step, want := range map[string]uint32{"close ann@1.1": 50, "send lease/1 room (lease_expired)": 100} {
+		p := newPeers(t)
+		p.run("join ann@1.1; %s", step)
+		_, err := p.turn(peerID("room"), "Join", actors.Input{Claims: &messages.CallerClaims{Attachment: p.attachment("ann@1.2")}})
+		if got := actors.ToReply(err); got.GetCode() != actors.CodeOverloaded || got.GetRetryAfterMs() != want {
+			t.Errorf("after %s: got {%v}, want a pause of %d ms", step, got, want)
+		}
+	}
 }

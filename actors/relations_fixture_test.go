@@ -300,4 +300,4 @@ func (r *peerRows) Scan(bucket string, from, to []byte, _ bool, visit func(key, 
 	return nil
 }
 
-func (r *peerRows) Names(int) ([]string, error) { return []string{"notes"}, r.namesErr }
+func (r *peerRows) Names(int) ([]string, error) { return []string{"emptied", "notes"}, r.namesErr }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
@@ -70,7 +71,7 @@ func TestLimitsOfRelations(t *testing.T) {
 	p.store("star", protocol.CountsBucket, protocol.CountsKey,
 		&messages.RelationCounts{Own: actors.RelationsMax - 1, Watchers: actors.WatchersMax - 1})
 	p.want("a: watch star; a: watch star; deliver", 2, "+ ~watchers")
-	p.want("b: watch star; deliver star", 1, "incident watches_refused\n  to b: Noticed {CHANGE_REFUSED")
+	p.want("b: watch star; deliver star", 1, "incident watches_refused\n  to b: Noticed {CHANGE_REFUSED cause:it already has 1000 ")
 	p.want("deliver", 1, "- ~watched")
 	// The cause of an outdated refusal is not that of a later Gone.
 	p.want("b: watch star; deliver star; b: watch star; deliver", 0, "outdated_cause")
@@ -170,6 +171,10 @@ func TestMessagesNeedTheirSubscription(t *testing.T) {
 			t.Errorf("%q from %s: got %v, want %v", c.in.CorrelationID, c.in.From, err, c.want)
 		}
 	}
+	_, err := p.turn(peerID("a"), protocol.DroppedMethod, message("topic/news", 5))
+	if got := actors.ToReply(err); got.GetRetryAfterMs() != 50 || !strings.Contains(got.GetMessage(), "has just begun") {
+		t.Errorf("got {%v}, want a pause and its reason", got)
+	}
 }
 
 func TestRepairListsRelationsInPages(t *testing.T) {
@@ -210,4 +215,53 @@ func TestRepairGivesARelationBack(t *testing.T) {
 	if actors.CodeOf(err) != actors.CodeInvalid {
 		t.Errorf("in a transaction: got %v", err)
 	}
+}
+
+func TestTurnsReachEveryRelationOfTheirActor(t *testing.T) {
+	reconcile := "call room " + protocol.ReconcileMethod
+	for step, sends := range map[string][]string{
+		reconcile:      {protocol.TopicSubscribe, protocol.RewatchMethod, protocol.ProbeWatchMethod, protocol.LeaseHold},
+		"fail room":    {"Noticed"},
+		"room: delete": {protocol.TopicUnsubscribe, protocol.UnwatchMethod, "Noticed", protocol.LeaseRelease},
+	} {
+		for _, method := range sends {
+			p := newPeers(t)
+			p.run("a: watch room; b: watch room; room: watch a, watch b, subscribe news, subscribe sports; deliver")
+			p.run("join ann@1.1; join bob@2.1")
+			p.want(step, 2, ": "+method)
+		}
+	}
+}
+
+func TestActorWithAsManyWatchesAsWatchersEndsBoth(t *testing.T) {
+	p := newPeers(t)
+	p.run("a: watch b; b: watch a; deliver")
+	p.want("a: delete", 3, "to b: ")
+}
+
+func TestMethodsOfRelationsAreInternal(t *testing.T) {
+	m := newPeers(t).method("peer", protocol.WatchMethod)
+	if !m.Internal || m.Kind != "peer" || m.Name != protocol.WatchMethod || m.Reply == nil {
+		t.Errorf("got %+v", m)
+	}
+}
+
+func TestWithdrawnSubscriptionLeavesTheLaterOnes(t *testing.T) {
+	e, err := newPeers(t).do("a", actors.Input{}, func(tx peerTx) {
+		news := actors.NewTopic[peerText]("news")
+		news.Subscribe(tx, peerDo)
+		news.For("sports").Subscribe(tx, peerDo)
+		news.Unsubscribe(tx)
+	})
+	if len(e.Atomic) != 1 || e.Atomic[0].GetKey() != "news/sports" {
+		t.Errorf("got the atomic sends %v, and %v", e.Atomic, err)
+	}
+}
+
+func TestMessageCountsAsAnEffectWithTheNameOfItsTopic(t *testing.T) {
+	p := newPeers(t)
+	p.deploy(0, actors.MaxEffects(1024))
+	p.wantFailure("MaxEffects", func(tx peerTx) {
+		actors.NewTopic[peerText]("news").For(strings.Repeat("k", 200)).Publish(tx, wrapperspb.String(strings.Repeat("x", 830)))
+	})
 }

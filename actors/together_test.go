@@ -100,11 +100,14 @@ func TestCallTogetherChecksQueriesAndReplies(t *testing.T) {
 		{most, "", "az<nil>"},
 		{most + ",more", "", "at most 100 queries, not 101"},
 		{"a,", "", "invalid"},
-		{"a", "\xff", "the request does not encode"},
+		{"a", "\xff", "echo.Get: the request does not encode"},
 		{"a,no1,no2", "", "no1"},
-		{"no1,garbled", "", "the reply is not a"},
+		{"no1,garbled", "", "echo.Get: the reply is not a"},
 	} {
 		replies, err := echo.CallTogether(t.Context(), client, strings.Split(c.keys, ","), wrapperspb.String(c.request))
+		if actors.CodeOf(err) == actors.CodeOutcomeUnknown {
+			t.Errorf("keys %q: got %v, as if a query could take effect", c.keys, err)
+		}
 		got := ""
 		for _, reply := range replies {
 			got += reply.GetValue()
@@ -137,5 +140,18 @@ func TestErrorsOfReadTogether(t *testing.T) {
 				t.Errorf("the query still has its earlier result %v, %v", reused.Reply, reused.Err)
 			}
 		}
+	}
+}
+
+func TestClientSeesReadTogetherAsOneQuery(t *testing.T) {
+	var got actors.Invocation
+	client := wrapper(func(_ context.Context, inv actors.Invocation) ([]byte, error) {
+		got = inv
+		return nil, errors.ErrUnsupported
+	})
+	actors.ReadTogether(t.Context(), client, peerGet.Of("a", wrapperspb.String("x")))
+	want := &messages.ActorQuery{Kind: "peer", Key: "a", Method: "Get", Payload: []byte("\n\x01x")}
+	if got.Method != actors.TogetherMethod || !got.Query || !proto.Equal(got.Together.Queries[0], want) {
+		t.Errorf("got %+v with the queries %v", got, got.Together.Queries)
 	}
 }

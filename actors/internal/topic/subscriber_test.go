@@ -163,6 +163,8 @@ func (f *subscriberFixture) describe(s *messages.Send, in actors.Input) string {
 		f.must(proto.Unmarshal(s.GetPayload(), m))
 		if m.GetPublished() == f.now.UnixNano() {
 			text += " with its time"
+		} else if m.GetPublished() != 0 {
+			text += " with another time"
 		}
 	default:
 		r := &messages.Relation{}

@@ -341,6 +341,9 @@ func (f *topicFixture) show(s testkit.Step) {
 		f.must(cmp.Or(err, proto.Unmarshal(e.Reply, reply)))
 		f.event("newest %d", reply.GetState().GetNewest())
 		for _, l := range reply.GetSubscribers() {
+			if l.GetMethod() != "Hear" {
+				f.t.Errorf("the list has {%v}, without the subscriber's command", l)
+			}
 			f.event("%s by %d for %v", l.GetActor(), l.GetLag(), time.Duration(l.GetAge()))
 		}
 		if reply.Next != nil {
@@ -361,5 +364,18 @@ func TestLargeTopicsHaveSmallerBatches(t *testing.T) {
 		if _, got := (&turn{Tx: tx, read: read}).nextBatch(&messages.TopicSubscriber{}); got != want {
 			t.Errorf("with %d subscribers, a batch has %d messages, want %d", subscribers, got, want)
 		}
+	}
+}
+
+func TestEmptyBlocksCountTowardAPage(t *testing.T) {
+	var next []byte
+	b := actors.Define(kind, actors.MaxEffects(actors.TurnBytesMax), on(probe, func(tx *turn, _ *messages.TopicPage) {
+		for i := range pageRows + 1 {
+			blocks.Put(tx, fmt.Sprintf("%04d", i), &messages.TopicBlock{Overflowed: true})
+		}
+		next = tx.changePage(nil, func() bool { return false }, nil)
+	}))
+	if _, err := activate(t, b, kind).run(probe.Name(), nil, actors.Input{}); err != nil || string(next) != "1000" {
+		t.Errorf("the next page starts at %q, with the error %v", next, err)
 	}
 }

@@ -2,6 +2,7 @@ package presence
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"testing"
 
@@ -138,7 +139,8 @@ func TestNobodyJoinsAnUnreadyCluster(t *testing.T) {
 	} {
 		k := keeperOf(c.table, func(*messages.Call, func(*messages.Reply)) {})
 		k.cfg.AwaitRestore = c.awaitRestore
-		if _, err := k.Join(Join{}); actors.CodeOf(err) != c.want {
+		_, err := k.Join(Join{})
+		if e, failed := errors.AsType[*actors.Error](err); actors.CodeOf(err) != c.want || (failed && e.Message == "") {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -116,7 +116,7 @@ func TestKeeperScenarios(t *testing.T) {
 	for name, text := range keeperScenarios {
 		t.Run(name, func(t *testing.T) {
 			s := &scenario{t: t, members: map[string]*Member{}, open: map[string]func(*messages.Reply){}}
-			s.keeper = keeperOf(&messages.Table{Level: 5, PartitionCount: 4, Recovered: 3}, s.submit)
+			s.keeper = keeperOf(&messages.Table{Level: 5, PartitionCount: 256, Recovered: 3}, s.submit)
 			for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
 				step, want, _ := strings.Cut(line, "->")
 				s.events = nil
@@ -138,9 +138,10 @@ type scenario struct {
 	keeper  *Keeper
 	members map[string]*Member
 	// open has the call in flight of each client, and that of the lease.
-	open     map[string]func(*messages.Reply)
-	renewals uint64
-	events   []string
+	open      map[string]func(*messages.Reply)
+	lastReply *messages.Reply
+	renewals  uint64
+	events    []string
 }
 
 func (s *scenario) note(words ...any) {
@@ -177,6 +178,9 @@ func (s *scenario) join(client string, c *messages.Call) {
 		Actor: actors.ActorID{Kind: "room", Key: client}, Client: client, Call: c, Submit: s.submit,
 		Joined: func(r *actors.Rights) { s.note(client, "may", r.GetSend()) },
 		Ended: func(r *messages.Reply) {
+			if r != nil && r.GetMessage() == "" && r != s.lastReply {
+				s.t.Errorf("the keeper ends %s without saying why", client)
+			}
 			if r == nil {
 				s.note(client, "ends")
 			} else {
@@ -203,11 +207,14 @@ func (s *scenario) submit(c *messages.Call, done func(*messages.Reply)) {
 	case protocol.DetachMethod:
 		change := &messages.PresenceChange{}
 		proto.Unmarshal(c.GetPayload(), change)
+		if !proto.Equal(change.GetAttachment(), s.members[caller].attachment()) {
+			s.t.Errorf("%s reports the end of {%v}", caller, change.GetAttachment())
+		}
 		s.note(caller, c.GetMethod(), actorpb.Departure_Reason(change.GetReason()))
 	case "":
 		fenced := c.GetQuestion().GetOutcome().GetRequest()
 		for client, m := range s.members {
-			if proto.Equal(fenced, m.requestID()) && c.GetPartition() == ring.Partition("room", client, 4) {
+			if proto.Equal(fenced, m.requestID()) && c.GetPartition() == ring.Partition("room", client, 256) {
 				caller = client
 			}
 		}
@@ -230,7 +237,7 @@ func (s *scenario) answer(caller, code, content string) {
 		if err != nil {
 			subject = protocol.ActorHash("room", content)
 		}
-		r.Payload = encode(&messages.LeaseChanges{Through: s.renewals, Subjects: []uint64{subject}})
+		r.Payload = encode(&messages.LeaseChanges{Through: s.renewals, Subjects: []uint64{protocol.ActorHash("room", "other"), subject}})
 	default:
 		r.Payload = encode(&actors.Rights{Send: []string{content}})
 	}
@@ -239,5 +246,6 @@ func (s *scenario) answer(caller, code, content string) {
 		s.t.Fatalf("%s has no call in flight", caller)
 	}
 	delete(s.open, caller)
+	s.lastReply = r
 	done(r)
 }

@@ -2,11 +2,13 @@ package master
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -233,4 +235,71 @@ func TestWaitKeepsOneAnswerAboveTheLimitOfATurn(t *testing.T) {
 	a.ask(client, 0, 1, 2, 3)
 	a.answerAsks(actors.AskBytesMax, largeRequest, largeRequest, largeRequest-1)
 	a.wantAnswers(client, actors.CodeOK, actors.CodeOK, actors.CodeOverloaded, actors.CodeOK)
+}
+
+func TestTurnThatWaitedForMemoryReservesItsRequests(t *testing.T) {
+	a := newAskingActor(t)
+	a.fillNode(requestBytesMin)
+	client := a.newTurn(guard.Command)
+	a.ask(client, 2*firstEstimate)
+	a.fillNode(0)
+	a.asks.advance()
+	a.wantReserved(client, 2*firstEstimate+askOverhead)
+}
+
+func TestWaitsOfAllMethodsForMemoryEnd(t *testing.T) {
+	a := newAskingActor(t)
+	a.fillNode(requestBytesMin)
+	for _, method := range []string{"Add", "Job"} {
+		client := a.newTurn(guard.Command)
+		client.Method, _ = a.act.Behavior.Method(method)
+		a.ask(client, 0)
+	}
+	a.now += int64(askTimeMax)
+	a.asks.ticked()
+	a.wantQueued(a.made...)
+	a.ask(a.made[0], 0)
+	refusal := a.made[0].Earlier.Answers.Asks[0].Reply
+	wantExactly(t, "pause", refusal.GetRetryAfterMs(), shared.SlowRetryMs)
+	wantExactly(t, "names the flag", strings.Contains(refusal.GetMessage(), "--memory"), true)
+}
+
+func TestOnlyMasterOfANodeHasTheWholeShareOfAsks(t *testing.T) {
+	a := newAskingActor(t)
+	a.env.Groups.Add(1 - a.env.Groups.Load())
+	a.ledger.askBytes = 3*askEighth - 1
+	a.fillNode(3 * askEighth)
+	wantExactly(t, "admitted", a.asks.memory.reserve(a.newTurn(guard.Command), &askQueue{}, 0), true)
+}
+
+func TestWaitKeepsNoAnswerOnceItsTurnIsTooLarge(t *testing.T) {
+	a := newAskingActor(t)
+	client := a.newTurn(guard.Command)
+	a.ask(client, 0, 1)
+	a.answerAsks(actors.AskBytesMax+1, largeRequest)
+	a.wantAnswers(client, actors.CodeOK, actors.CodeOverloaded)
+}
+
+func TestGrowingTurnDoesNotLowerThePeak(t *testing.T) {
+	a := newAskingActor(t)
+	client := a.newTurn(guard.Command)
+	client.askUsage.queue = &askQueue{peak: 8000}
+	a.asks.memory.use(client, 10, true)
+	wantExactly(t, "peak", client.askUsage.queue.peak, 8000)
+
+	// Nor does it keep the memory of an answer that was refused.
+	a.fillNode(requestBytesMin)
+	a.asks.memory.use(client, largeRequest, false)
+	a.asks.memory.ended(client)
+	a.wantReserved(client, 10)
+}
+
+func TestAnsweredTurnResumesBeforeANewlyAdmittedOne(t *testing.T) {
+	a := newAskingActor(t)
+	a.ask(a.newTurn(guard.Command), 0)
+	a.fillNode(requestBytesMin)
+	a.ask(a.newTurn(guard.Command), 0)
+	a.fillNode(0)
+	a.answerAsks(0)
+	a.wantQueued(a.made...)
 }

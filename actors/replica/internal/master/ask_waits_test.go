@@ -300,3 +300,31 @@ func TestLogNamesEachAskedQueryOnce(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestTurnsBehindAWaitCountAsWaiting(t *testing.T) {
+	a := newAskingActor(t)
+	a.ask(a.newTurn(guard.Send), 0)
+	a.arrive(guard.Send)
+	wantExactly(t, "requests", a.asks.waitingRequests(), 2)
+}
+
+func TestTickForgetsTheEndedWaitsOfAllActors(t *testing.T) {
+	a := newAskingActor(t)
+	for _, key := range []string{"a", "b"} {
+		a.asks.expiring[counterNamed(key)] = []*askWait{{}}
+	}
+	a.wantNoWaits()
+}
+
+func TestTurnsResumeInTheOrderOfTheirAnswersAfterAPause(t *testing.T) {
+	a := newAskingActor(t, actors.ExpireAfter(time.Hour))
+	for range 2 {
+		a.ask(a.newTurn(guard.Command), 0)
+	}
+	wantExactly(t, "waits that hold the expiry", len(a.asks.expiring[a.act.ID]), 2)
+	a.mode.Set(shared.BlockPaused, true)
+	a.answerAsks(0, 0)
+	a.mode.Set(shared.BlockPaused, false)
+	a.asks.ticked()
+	a.wantQueued(a.made...)
+}

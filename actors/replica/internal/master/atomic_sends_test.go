@@ -6,6 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -179,4 +183,102 @@ func TestLaneIsFullAtItsLimit(t *testing.T) {
 		n.reserved = n.reserve(&reservation{}).GetSequence() + behind
 		wantExactly(t, "session", string(n.reserve(&reservation{}).GetClient()), string(protocol.AtomicSession(1, 4, want)))
 	}
+}
+
+func TestAtomicSendCarriesTheOptionsOfItsSend(t *testing.T) {
+	c := newGuardCell(t, guard.Command)
+	p := &preparedTurn{act: c.act, turn: c.turn, row: &messages.PreparedTurn{
+		Sends: []*messages.Send{{Kind: "k", Key: "b", Method: "Do", ReplyTo: "Done", CorrelationId: "id"}},
+		Trace: &messages.TraceContext{Hops: 2},
+	}}
+	wantProtoText(t, p.nextCall(), `kind: "k" key: "b" method: "Do" trace {hops: 2} elsewhere: true
+		cause {atomic {reply_to: "Done" correlation_id: "id" locked {kind: "counter" key: "a"}}}`)
+}
+
+func TestLogNamesTheAnswerThatAbortedATransaction(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.call(moveOf("a", "b", 1))
+	why := abortOf(messages.Abort_ABORT_FAILED, "broken")
+	f.replyToNext(&messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why, Partition: 2, Index: 9})
+	wantProtoText(t, f.unflushedTurns()[1], `kind: "counter" key: "a" method: "Move" decides: true
+		rejection {code: "aborted" message: "broken" abort: ABORT_FAILED origin: %d} after {partition: 2 index: 9}`,
+		apply.ActorTag("counter", "b"))
+}
+
+func TestTransactionsThatShareEntriesAllContinue(t *testing.T) {
+	f := newLevel5Fixture(t)
+	calls := []*pending{f.send(moveOf("a", "x", 1)), f.send(moveOf("b", "y", 2))}
+	f.passes()
+	answerBoth := func(replies ...*messages.Reply) {
+		t.Helper()
+		wantExactly(t, "sends", len(f.inNetwork), 2)
+		for i, req := range f.inNetwork {
+			req.Finish(replies[i])
+		}
+		f.inNetwork = nil
+		f.passes()
+	}
+	f.call(getOf("b"))
+	f.call(getOf("b"))
+	wantExactly(t, "waiting requests", f.transactions.waitingRequests(), 4)
+	lost := &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN}
+	answerBoth(lost, lost)
+	f.ticks(atomicRetryTicks)
+	rejected := &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: &messages.Rejection{Code: "no"}}
+	answerBoth(&messages.Reply{Code: messages.Code_CODE_OK}, rejected)
+	wantStatuses(t, "1 REJECTED", calls...)
+	wantExactly(t, "committed", f.env.Transactions.Committed.Load(), 1)
+	wantExactly(t, "rejected", f.env.Transactions.Rejected.Load(), 1)
+	wantExactly(t, "unsettled transactions", len(f.transactions.numbers.freeLane().open), 0)
+}
+
+func TestAllDelayedTransactionsRunAgainOrAreRedirected(t *testing.T) {
+	for want, end := range map[string]func(*fixture){
+		"1 1":                             func(f *fixture) { f.ticks(1) },
+		"OUTCOME_UNKNOWN OUTCOME_UNKNOWN": (*fixture).failOver,
+	} {
+		f := newTransactionFixture(t)
+		calls := []*pending{f.call(moveOf("a", "x", 1)), f.call(moveOf("b", "y", 2))}
+		f.ticks(restartTicks)
+		for range calls {
+			f.abortNext(messages.Abort_ABORT_CONFLICT)
+		}
+		wantExactly(t, "the first to run again", f.transactions.delayed[0].act.ID.Key, "a")
+		end(f)
+		f.deliverAll()
+		wantStatuses(t, want, calls...)
+	}
+}
+
+func TestEachResumedLaneStartsAtItsOldestTransaction(t *testing.T) {
+	var loaded []*preparedTurn
+	for _, session := range []string{"a", "b"} {
+		for _, number := range []uint64{16, 1, 31} {
+			row := &messages.PreparedTurn{Request: &messages.RequestID{Client: []byte(session), Sequence: number}}
+			loaded = append(loaded, &preparedTurn{row: row, numbers: &reservation{}})
+		}
+	}
+	var n atomicNumbers
+	n.resume(loaded)
+	wantExactly(t, "low-water marks", [2]uint64{n.resumed["a"][0].first, n.resumed["b"][0].first}, [2]uint64{1, 1})
+}
+
+func TestAtomicSendNamesItsGroupAndItsPartition(t *testing.T) {
+	f := newTwoPartitionFixture(t)
+	f.call(moveOf("a", "far", 1))
+	wantExactly(t, "partition", f.nextAtomic().GetAfter().GetPartition(), 1)
+	f.transactions.numbers.reserved += 2 * laneNumbersMax
+	f.call(moveOf("b", "far", 2))
+	for lane, c := range f.delivered {
+		wantExactly(t, "session", string(c.GetRequest().GetClient()), string(protocol.AtomicSession(1, 2, lane)))
+	}
+}
+
+func TestReasonsOfATransactionAreCut(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.call(moveOf("a", "b", 1))
+	long := strings.Repeat("x", 5000)
+	f.replyToNext(&messages.Reply{Code: messages.Code_CODE_FAILED, Message: long})
+	wantExactly(t, "in the log", f.nextAtomic().GetGiveUp().GetMessage(), actors.ErrorText(long, abortTextBytes))
+	wantExactly(t, "for operators", f.Locked(counterNamed("a")).GetReason(), actors.ErrorText(long, turns.ReasonBytes))
 }

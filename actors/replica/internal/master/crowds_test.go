@@ -152,3 +152,33 @@ func TestFormerMasterLeavesItsGates(t *testing.T) {
 	f.endNextWith(messages.Code_CODE_OK)
 	wantExactly(t, "leaves", f.endNextWith(messages.Code_CODE_OK).GetQuestion().GetLeaveGate().GetId(), id)
 }
+
+func TestAllTurnsAtGatesGoToTheNextMaster(t *testing.T) {
+	f := newCrowdedFixture(t)
+	calls := []*pending{f.call(moveOf("a", "b", 0))}
+	for sequence := range uint64(2) {
+		calls = append(calls, f.call(sentByCounter("s", moveOf("a", "b", sequence+1))))
+	}
+	wantExactly(t, "waiting requests", f.crowds.waitingRequests(), 3)
+	wantExactly(t, "visits share an ID", f.crowds.visits[0].id == f.crowds.visits[1].id, false)
+	a := f.activeCounter("a")
+	f.End()
+	wantStatuses(t, "NOT_MASTER NOT_MASTER NOT_MASTER", calls...)
+	f.endNextWith(messages.Code_CODE_CONFLICT)
+	wantExactly(t, "calls, after a gate has told the former master to ask again", len(f.inNetwork), 1)
+	wantExactly(t, "queued turns", len(a.queue), 0)
+}
+
+func TestActorThatWasQuietNeedsNoGate(t *testing.T) {
+	f := newCrowdedFixture(t)
+	f.wait(2 * crowdedFor)
+	wantStatuses(t, "2", f.call(moveOf("a", "", 0)))
+}
+
+func TestTurnLeavesItsGateOnce(t *testing.T) {
+	f := newLocalFixture(t)
+	v := &visit{crowds: f.crowds, inside: true}
+	v.leave()
+	v.leave()
+	wantExactly(t, "calls", len(f.inNetwork), 1)
+}

@@ -2,6 +2,7 @@ package master
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,4 +92,5 @@ func TestQueuedTransactionIsRefusedOnceItWouldBeLate(t *testing.T) {
 	wantProtoText(t, f.env.Transactions.Report(), "overloaded: 1 waits: 1 waited: %d", 100*time.Millisecond)
 	f.deliverAll()
 	wantStatuses(t, "OVERLOADED 11 12", calls...)
+	wantExactly(t, "the refusal names its call", strings.HasPrefix(calls[0].GetMessage(), "Move of counter/a did not run"), true)
 }

@@ -109,4 +109,40 @@ func TestErasureIsRepeatedIfTopicsCannotBeListed(t *testing.T) {
 	if got := r.call(r.inNetwork[len(r.inNetwork)-1].Call); got.GetCode() != messages.Code_CODE_UNAVAILABLE {
 		t.Errorf("got %v", got.Reply)
 	}
+	for _, e := range r.unflushedTurns() {
+		wantExactly(t, "an erasure of topics is logged", e.GetKind() == actors.SubscriptionKind, false)
+	}
+}
+
+func TestErasureGoesToThePartitionOfEachTopic(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	r.do("ann", "nothing")
+	r.env.Cfg.PartitionOf = func(_, key string) uint64 { return uint64(len(key)) }
+	r.table.PartitionCount = 4
+	a := r.active.pool.Get(actors.ActorID{Kind: "room", Key: "ann"})
+	r.recorder.noteTopics(a, []*messages.Send{
+		{Kind: protocol.TopicKind, Key: "xx", Method: protocol.TopicPublish},
+		{Kind: protocol.TopicKind, Key: "yyy", Method: protocol.TopicPublish},
+	})
+	sends := r.recorder.sendsToEraseFromTopics(a)
+	wantExactly(t, "sends", len(sends), 2)
+	for i, s := range sends {
+		wantProtoText(t, s, "%v", sendToPartition(uint64(2+i), protocol.EraseFromTopicsMethod))
+	}
+}
+
+func TestPartitionLogsOneErasureForAllItsTopics(t *testing.T) {
+	r := newRooms(t, shared.Limits{})
+	r.do("ann", "publish nothing")
+	r.erase("ann")
+	r.flush()
+	for _, name := range []string{"a", "b"} {
+		row := &unwrittenRow{state: encode(&messages.TopicState{Newest: 1})}
+		r.active.unwritten.put(actors.ActorID{Kind: protocol.TopicKind, Key: name}, row)
+	}
+	wantStatuses(t, "0", r.call(r.inNetwork[len(r.inNetwork)-1].Call))
+	wantExactly(t, "topics", fmt.Sprint(r.topicsThatErase()), "[a b]")
+	e := r.unflushedTurns()[0]
+	wantExactly(t, "actor", actorOf(e), actors.ActorID{Kind: actors.SubscriptionKind, Key: ring.CursorKey(1, "")})
+	wantExactly(t, "method", e.GetMethod(), protocol.EraseFromTopicsMethod)
 }

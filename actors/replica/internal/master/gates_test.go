@@ -113,3 +113,35 @@ func TestGateRefusesTransactionsThatWouldBeLate(t *testing.T) {
 		wantExactly(t, "waiting", len(g.waiting), 1)
 	}
 }
+
+func TestVisitorsOfAllGatesGoToTheNextMaster(t *testing.T) {
+	f := newLocalFixture(t)
+	f.gates.get("other")
+	calls := []*pending{f.enter(1, 0), f.enter(2, 0), f.enter(2, 0), f.enter(3, 0)}
+	wantExactly(t, "visitors that wait", len(f.gates.get("g").waiting), 2)
+	f.reset()
+	wantStatuses(t, "0 NOT_MASTER NOT_MASTER NOT_MASTER", calls...)
+}
+
+func TestGateExpectsAnIntervalForEachVisitorAhead(t *testing.T) {
+	f := newLocalFixture(t)
+	f.enter(1, 0)
+	g := f.gates.get("g")
+	g.stay.mean, g.interval.mean = time.Hour, 10*time.Second
+	calls := []*pending{f.enter(2, 15_000), f.enter(3, 15_000), f.enter(4, 15_000)}
+	f.wait(refusalPause)
+	wantStatuses(t, "waits waits OVERLOADED", calls...)
+}
+
+func TestLaterEntryDoesNotHideAStalledTransaction(t *testing.T) {
+	f := newLocalFixture(t)
+	g := f.gates.get("g")
+	g.width = 2 * gateSteps
+	f.enter(1, 0)
+	f.wait(stayMin)
+	f.enter(2, 0)
+	f.now++
+	f.gates.ticked()
+	wantExactly(t, "visitors", len(g.inside), 1)
+	wantExactly(t, "the one that stays", g.inside[0].ask.GetId(), 2)
+}

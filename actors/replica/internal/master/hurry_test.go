@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -145,4 +146,27 @@ func TestQueryRunsOnceTheHurriedSendBeforeItHasLost(t *testing.T) {
 	f.transactions.endPatience(f.activeCounter("a").queue[0])
 	f.passes()
 	wantStatuses(t, "ABORT_CONFLICT 0", send, behind)
+}
+
+func TestEachHurryGoesToThePartitionOfItsSend(t *testing.T) {
+	f := newLocalFixture(t)
+	f.env.Cfg.PartitionOf = func(_, key string) uint64 { return uint64(len(key)) }
+	f.call(moveOf("a", "xx", 1))
+	f.call(moveOf("b", "yyy", 2))
+	f.send(lockOf("a", 1))
+	f.call(lockOf("b", 1))
+	wantExactly(t, "hurries", f.hurriesSent(), 2)
+	for i, hurry := range f.delivered[2:] {
+		wantProtoText(t, hurry, "question {hurry {send {%v}}} partition: %d timeout_ms: 250", f.delivered[i].GetRequest(), 2+i)
+	}
+	wantExactly(t, "the partition that operators see", f.Locked(counterNamed("b")).GetPartition(), 3)
+}
+
+func TestMasterKeepsSearchingForTheCyclesOfAllHurriedTurns(t *testing.T) {
+	f := newLocalFixture(t)
+	for range 2 {
+		f.transactions.hurry(&preparedTurn{held: true, next: f.turnOf(guard.AtomicSend)})
+	}
+	f.transactions.passHurry()
+	wantExactly(t, "turns", len(f.transactions.hurried), 2)
 }

@@ -229,3 +229,32 @@ func TestLocalTransactionCreatesMissingIndexesFirst(t *testing.T) {
 		f.wantValues(t, map[string]int64{"a": int64(want)})
 	}
 }
+
+// newTwoPartitionFixture returns a master of the partitions 1 and 2. An actor's partition is the length of its key.
+func newTwoPartitionFixture(t *testing.T) *fixture {
+	f := newLocalFixture(t)
+	f.env.Cfg.PartitionOf = func(_, key string) uint64 { return uint64(len(key)) }
+	f.state.Reset(&messages.AppliedRow{Generation: 1, Others: [][]byte{nil}})
+	f.failOver()
+	return f
+}
+
+func TestLocalTransactionSpansThePartitionsOfItsGroup(t *testing.T) {
+	f := newTwoPartitionFixture(t)
+	wantStatuses(t, "1 2", f.call(moveOf("a", "bb c", 1)), f.call(moveOf("a", "bb c", 2)))
+	log := f.unflushedTurns()
+	for i, e := range log {
+		wantExactly(t, "offset of "+e.GetKey(), int(e.GetOffset()), len(e.GetKey())-1)
+		wantExactly(t, "has the first ID", e.GetLocal().GetTransaction() == log[0].GetLocal().GetTransaction(), i < 3)
+	}
+	wantExactly(t, "bytes with two sends", localBytes(log[2].GetLocal()), len("a"+"bb"+"a"+"c")+causeOverhead+2*sendOverhead)
+}
+
+func TestHeldTurnMayFillItsLimit(t *testing.T) {
+	for size, want := range map[int]bool{heldBytesMax: true, heldBytesMax + 1: false} {
+		f := newLocalFixture(t)
+		f.transactions.admit = func(*turn) {}
+		p := &preparedTurn{act: &activation{}, turn: &turn{}, row: &messages.PreparedTurn{Sends: []*messages.Send{{}}}}
+		wantExactly(t, "held", f.transactions.hold(p, size), want)
+	}
+}

@@ -209,3 +209,27 @@ func TestUnlockNeedsItsLockAndAMajority(t *testing.T) {
 	wantStatuses(t, "CONFLICT CONFLICT 0 CONFLICT", calls...)
 	f.wantValues(t, nil)
 }
+
+func TestLeasesOfAllActorsEnd(t *testing.T) {
+	f := newLocalFixture(t)
+	var writes []*pending
+	for _, key := range []string{"a", "b"} {
+		f.call(lockOf(key, 1))
+		writes = append(writes, f.call(command(key, "Add", 1, 0)))
+	}
+	f.ticks(3)
+	wantStatuses(t, "1 1", writes...)
+}
+
+func TestQueuedReaderSharesALockDespiteALaterCommand(t *testing.T) {
+	f := newLocalFixture(t)
+	first := f.call(lockOf("a", 1))
+	var readers []*pending
+	for i := range int64(2) {
+		f.call(command("a", "Add", 1, 0))
+		readers = append(readers, f.call(lockOf("a", i+2)))
+	}
+	f.call(command("a", "Add", 1, 0))
+	f.unlock("a", first)
+	wantStatuses(t, "1 1", readers...)
+}

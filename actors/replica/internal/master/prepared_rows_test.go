@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -29,7 +31,7 @@ func TestPreparedRowKeepsAllEffects(t *testing.T) {
 			Version: 7, Changed: true, State: []byte("state"), Reply: []byte("reply"), Sample: []byte("sample"),
 			Buckets: []*messages.BucketWrite{{Key: []byte("entry")}}, Sends: []*messages.Send{{Key: "receiver"}},
 			Timers: []*messages.TimerChange{{Name: "timer"}}, Events: []*messages.Emitted{{Type: "event"}},
-			Works: []*messages.Work{{Name: "task"}}, Canceled: []actors.CanceledTask{{Name: "task", Label: "label"}},
+			Works: []*messages.Work{{Name: "task"}}, Canceled: []actors.CanceledTask{{Name: "task", Label: "label"}, {Name: "other"}},
 		},
 	} {
 		got := effectsOf(preparedRow(c.act, c.turn, &want))
@@ -75,6 +77,8 @@ func TestPreparedBytesCountEachPart(t *testing.T) {
 		}
 		wantExactly(t, format, preparedBytes(row)/size, times)
 	}
+	empty := &messages.PreparedTurn{Turn: &messages.Turn{}, Sends: []*messages.Send{{}}}
+	wantExactly(t, "an empty turn", preparedBytes(empty), turnOverhead+sendOverhead)
 }
 
 // changePreparedRow replaces the master after a change of the only stored prepared turn.
@@ -231,4 +235,47 @@ func TestPreparedResultNeedsTheRowOfItsTask(t *testing.T) {
 	pt.Base.LastWork = 1
 	f.tasks.Load(pt)
 	wantExactly(t, "loading waits for a repair", rows.IsDamage(f.transactions.load()), true)
+}
+
+func TestPreparedRowRestoresItsRequest(t *testing.T) {
+	c := newGuardCell(t, guard.Command)
+	c.turn.took, c.turn.askedBefore = 5*time.Millisecond, "counter.Get"
+	row := preparedRow(c.act, c.turn, &actors.Effects{})
+	row.Trace = &messages.TraceContext{Hops: 2}
+	f := newTwoPartitionFixture(t)
+	loaded := f.ledger.startPrepared(apply.Prepared{Partition: f.state.PartitionAt(2), PreparedTurn: row})
+	wantProtoText(t, loaded.req.Call, `kind: "counter" key: "a" method: "Add" trace {hops: 2}`)
+	wantExactly(t, "partition", loaded.pt.Number, 2)
+	wantExactly(t, "method", loaded.Method.String(), "counter.Add")
+	wantExactly(t, "duration", loaded.took, c.turn.took)
+	wantExactly(t, "asks", loaded.asked(), "counter.Get")
+}
+
+func TestDecisionsOfSeveralActorsWaitForARepair(t *testing.T) {
+	f := newLevel5Fixture(t)
+	for _, key := range []string{"a", "b"} {
+		f.call(command(key, "Add", 1, 0))
+		f.call(moveOf(key, "x", 0))
+	}
+	f.flush()
+	f.failOver()
+	repaired := f.store.Clone()
+	for _, key := range []string{"a", "b"} {
+		f.store.Corrupt(rows.ActorKey(f.state.PartitionAt(1).Space, counterNamed(key)))
+		f.endNextWith(messages.Code_CODE_OK)
+	}
+	wantExactly(t, "waiting decisions", len(f.transactions.ready), 2)
+	*f.store = *repaired
+	f.ticks(1)
+	f.wantValues(t, map[string]int64{"a": 2, "b": 2})
+}
+
+// Its client has no answer in the log yet, but must not be told that its session has expired.
+func TestLoadedTurnMakesItsSessionKnown(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.call(moveOf("a", "b", 2))
+	f.failOver()
+	next := command("c", "Add", 1, 3)
+	next.Request.LowWater = 2
+	wantStatuses(t, "1", f.call(next))
 }

@@ -234,3 +234,33 @@ func TestSweepOverADamagedRangeIsRepeated(t *testing.T) {
 	g.env.Tick = reconcileDamagedTicks - 2
 	g.wantLogged(3, "a b 7")
 }
+
+func TestRestoreOfAnyPartitionNeedsASweep(t *testing.T) {
+	g := newRecoveredGroup(t)
+	g.state.Reset(&messages.AppliedRow{Others: [][]byte{nil}})
+	g.state.Partitions()[1].Restore = &messages.RestoreProgress{Epoch: 9}
+	wantExactly(t, "epoch", g.reconciler.wantedEpoch(), 9)
+}
+
+func TestSweepIsReportedFromItsFirstActor(t *testing.T) {
+	g := newRecoveredGroup(t)
+	g.reconciler.sweep = &relationSweep{found: 1}
+	wantExactly(t, "groups", g.backlog().GetReconcilingGroups(), 1)
+}
+
+func TestSweepOverOneActorIsLogged(t *testing.T) {
+	g := newRecoveredGroup(t, "a")
+	g.wantLogged(3, "a 7")
+	wantExactly(t, "logged", strings.Contains(g.output.String(), "actors=1"), true)
+}
+
+func TestSweepRetriesEachFailedTurn(t *testing.T) {
+	g := newRecoveredGroup(t, "a", "b")
+	repaired := g.store.Clone()
+	for _, key := range []string{"a", "b"} {
+		g.store.Corrupt(g.storeEntry("room", key, protocol.TopicsBucket))
+	}
+	g.wantLogged(2, "")
+	*g.store = *repaired
+	g.wantLogged(reconcileRetryTicks+1, "a b 7")
+}

@@ -110,7 +110,9 @@ func TestOnlyATopicsContinuationWaitsForItsSends(t *testing.T) {
 	}{{"busy", protocol.TopicContinue, true}, {"busy", protocol.TopicAcknowledge, false}, {"idle", protocol.TopicContinue, false}} {
 		turn := f.turnOf(guard.HiddenSend)
 		turn.req.Call.Method = tc.method
-		if got := f.refuseForPace(actors.ActorID{Kind: protocol.TopicKind, Key: tc.topic}, turn); (got != nil) != tc.refused {
+		got := f.refuseForPace(actors.ActorID{Kind: protocol.TopicKind, Key: tc.topic}, turn)
+		explained := got.GetCode() == messages.Code_CODE_OVERLOADED && got.GetMessage() != ""
+		if (got != nil) != tc.refused || explained != tc.refused {
 			t.Errorf("%s of %s got %v", tc.method, tc.topic, got)
 		}
 	}

@@ -387,3 +387,37 @@ func TestFailedSendStopsCountingOnceItSucceeds(t *testing.T) {
 	p.run(c)
 	p.want("after the success", len(e.sends), 0)
 }
+
+func TestEvidenceBelongsToThePartitionOfItsActor(t *testing.T) {
+	f := newTwoPartitionFixture(t)
+	wantExactly(t, "partition", f.verdicts.add(counterNamed("bb"), "broken", false).pt.Number, 2)
+	pt := f.state.PartitionAt(2)
+	watcher := rows.BucketKey(pt.Space, counterNamed("bb"), protocol.WatchersBucket, []byte("counter/a"))
+	f.store.Edit(rows.PutMessage(watcher, &messages.Relation{Id: 1}))
+	wantExactly(t, "watched", f.verdicts.isWatched(pt, counterNamed("bb")), true)
+}
+
+func TestQuietPeriodCountsFromTheLastFailureAndAPauseFromTheFirst(t *testing.T) {
+	c := newGuardCell(t, guard.Send)
+	c.verdicts.add(c.act.ID, "broken", false)
+	c.skipTicksOf(time.Minute)
+	c.verdicts.add(c.act.ID, "broken", false)
+	wantExactly(t, "after the second failure", c.countsAsFailing("a"), true)
+	c.turn.Delivery.GiveUp = protocol.TakenBackForPause
+	c.verdicts.sendEnded(c.turn)
+	c.skipTicksOf(time.Minute)
+	wantExactly(t, "during the pause", c.countsAsFailing("a"), true)
+}
+
+func TestDeletionOfAnUnwatchedActorDoesNotEndAQuarantine(t *testing.T) {
+	s := newSupervised(t)
+	a := s.activeCounter("fails")
+	panicked := s.turnOf(guard.Command)
+	panicked.req.Call.Key = "fails"
+	for range 10 {
+		s.runner.countFailure(a, panicked, false, "broken")
+	}
+	s.wantVerdicts(t)
+	s.verdicts.recorded(a, s.turnOf(guard.Send), &actors.Effects{Deleted: true})
+	wantExactly(t, "quarantined", s.runner.quarantined(s.child, panicked) != nil, true)
+}

@@ -62,7 +62,7 @@ func newFixture(t *testing.T, system *actor.ActorSystem) *fixture {
 	env.Tick = 999 // the tenth tick checks erasures
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(env.Cfg.Loop)))
 	f.Outbox = &Outbox{env: env, state: apply.New(env, &apply.Buffers{})}
-	f.state.Reset(&messages.AppliedRow{Others: [][]byte{nil}})
+	f.state.Reset(&messages.AppliedRow{Generation: 1, Others: [][]byte{nil}})
 	f.load()
 	return f
 }
@@ -208,6 +208,11 @@ func (f *fixture) answer(from, to int, reply string) {
 }
 
 func (f *fixture) startTopicTurn(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
+	for _, r := range slices.Concat(request.GetReceipts(), request.GetRetries()) {
+		if !f.hasSent(r.GetKind(), r.GetKey(), func(s *messages.Send) bool { return s.GetCorrelationId() == r.GetCorrelationId() }) {
+			f.t.Errorf("%s learns of {%v}, which it has not sent", topic, r)
+		}
+	}
 	if list := request.GetReceipts(); len(list) > 0 {
 		f.event("%s gets the receipt of %s%s", topic, list[0].GetKey(), unlessZero(" and %d more", len(list)-1))
 	}
@@ -235,9 +240,25 @@ func (f *fixture) answerOperator(req *call.Request, reply *messages.Reply) {
 		return
 	}
 	for _, w := range list.GetWork() {
+		f.requireSent(w.GetName(), w.GetKind(), w.GetKey(), w.GetMethod())
 		f.event("%s failed %d%s%s", w.GetKey(), w.GetAttempts(),
 			unlessZero(" with %d bytes", len(w.GetPayload())), unlessZero(" ahead of %d", w.GetBehind()))
 	}
+}
+
+// requireSent checks how a report names a send.
+func (f *fixture) requireSent(from, kind, key, method string) {
+	f.require(f.hasSent(kind, key, func(s *messages.Send) bool { return senderOf(s).String() == from && s.GetMethod() == method }),
+		"a report names the actors and the method of its send")
+}
+
+func (f *fixture) hasSent(kind, key string, matches func(*messages.Send) bool) bool {
+	for _, s := range f.sent {
+		if s.GetKey() == key && s.GetKind() == kind && matches(s) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f *fixture) require(holds bool, invariant string) {
@@ -254,6 +275,7 @@ func (f *fixture) checkInvariants() {
 		var undelivered, inFlight, rejected int
 		bytes := streamBytes
 		for _, s := range st.sends {
+			f.require(s.send.GetPartition() == st.id.to, "a send is in the stream to its partition")
 			bytes += s.weight
 			rejected += s.rejected
 			if s.inFlight {
@@ -291,6 +313,9 @@ func (f *fixture) checkInvariants() {
 	f.require(maps.Equal(f.waiting, waiting) && maps.Equal(f.inFlightTo, inFlightTo), "the outbox counts by actor")
 	f.require(maps.Equal(f.last, last), "last has the newest send of each pair")
 	f.require(len(f.keptQueue) == len(f.keptFailures), "each kept failure has a check")
+	for _, s := range f.unstored {
+		f.require(s.index > f.state.Stored, "an unstored send has no row")
+	}
 	for _, k := range f.keptFailures {
 		f.require(f.keptQueue[k.index] == k, "a kept failure knows its place")
 	}

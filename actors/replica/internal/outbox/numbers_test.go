@@ -99,7 +99,7 @@ func TestReusedNumberIsNotCountedAsDelivered(t *testing.T) {
 }
 
 func TestNoGapBetweenStoredSendsBelowLevel5(t *testing.T) {
-	recovered := &messages.AppliedRow{RecoveredIndex: 5}
+	recovered := &messages.AppliedRow{RecoveredIndex: 1}
 	if got := newMaster(ring.Level4, recovered, 7).commitSend(); got != 8 {
 		t.Errorf("send %d follows the stored send 7", got)
 	}
@@ -108,5 +108,39 @@ func TestNoGapBetweenStoredSendsBelowLevel5(t *testing.T) {
 	}
 	if got := newMaster(ring.Level4, recovered).commitSend(); got < 1<<40 {
 		t.Errorf("after a recovery, the first send has the number %d", got)
+	}
+}
+
+func TestRecallTakesAllOfAnEntryThatConcernsIt(t *testing.T) {
+	o := newMaster(ring.Level4, &messages.AppliedRow{})
+	sends := []*messages.Send{{Partition: receiver, Sequence: 1}, {Partition: receiver, Sequence: 2}}
+	err := o.Recall(&messages.Entry{
+		Turns:     []*messages.Turn{{Offset: 1}, {Sends: sends}},
+		Delivered: []*messages.Delivered{{Offset: 1}, {Partition: receiver, From: 1, Sequence: 1}},
+	}, 1)
+	if err != nil || o.Count() != 1 {
+		t.Errorf("got %d sends and the error %v, want one send", o.Count(), err)
+	}
+	if got := o.commitSend(); got != 3 {
+		t.Errorf("send %d follows send 2", got)
+	}
+}
+
+// Tags are stored, so they must not change.
+func TestTagOfASenderIsThatOfItsActor(t *testing.T) {
+	want := apply.ActorTag("toy", "a")
+	if got := SenderTag(actorOf("a")); got != want {
+		t.Errorf("got %d, want %d", got, want)
+	}
+}
+
+func TestTopicsGetRetriesAndReceiptsInOnePass(t *testing.T) {
+	o := newMaster(ring.Level6, &messages.AppliedRow{})
+	o.retriesOf("news").RetryAll = true
+	o.receipts["sports"] = []*Attempt{{send: &outgoingSend{}}}
+	var got []string
+	o.PassReceipts(func(topic string, _ *messages.TopicReceipts, _ func(*messages.Reply)) { got = append(got, topic) })
+	if !slices.Equal(got, []string{"news", "sports"}) {
+		t.Errorf("got turns of %v", got)
 	}
 }

@@ -67,6 +67,7 @@ var replies = map[string]*messages.Reply{
 	"ok":            {Code: messages.Code_CODE_OK},
 	"reject":        {Code: messages.Code_CODE_REJECTED},
 	"reject-1MiB":   {Code: messages.Code_CODE_REJECTED, Rejection: &messages.Rejection{Message: strings.Repeat("n", 1<<20)}},
+	"reject-512KiB": {Code: messages.Code_CODE_REJECTED, Rejection: &messages.Rejection{Message: strings.Repeat("n", 512<<10)}},
 	"taken-back":    {Code: messages.Code_CODE_REJECTED, Rejection: &messages.Rejection{Code: protocol.TakenBack}},
 	"expired":       {Code: messages.Code_CODE_SESSION_EXPIRED},
 	"early":         {Code: messages.Code_CODE_TOO_EARLY},
@@ -246,7 +247,7 @@ func (f *fixture) operate(action messages.FailingAction) {
 	f.failing.Operate(&call.Request{Call: &messages.Call{Question: &messages.Question{Question: ask}}})
 }
 
-// show prints what the outbox reports to its master. Some reports take an actor, or an age in ticks.
+// show prints what the outbox reports to its master. Some reports take an actor, a send, or an age in ticks.
 func (f *fixture) show(s testkit.Step) {
 	id := actorOf(s.Arg(1))
 	switch s.Arg(0) {
@@ -254,6 +255,9 @@ func (f *fixture) show(s testkit.Step) {
 		f.operate(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)
 	case "reported":
 		f.event("%d", len(slices.Collect(f.failing.Reported)))
+	case "mark":
+		send := f.sent[s.Arg(1)]
+		f.event("%d", f.streams[streamID{offsetOf(send.GetFromKey()), send.GetPartition()}].done+1)
 	case "idle":
 		f.event("%t", f.Idle())
 	case "overdue":
@@ -281,6 +285,7 @@ func (f *fixture) show(s testkit.Step) {
 		pending := f.PendingOf(f.state.Partitions()[offsetOf(id.Key)], id)
 		f.event("total %d", pending.GetTotal())
 		for _, p := range pending.GetSends() {
+			f.requireSent(id.String(), p.GetKind(), p.GetKey(), p.GetMethod())
 			age := time.Duration(f.env.Cfg.Clock() - p.GetSince())
 			f.event("%s for %v tried %d%s", p.GetKey(), age, p.GetAttempts(), unlessZero(" %s", firstWords(p.GetReason())))
 		}
