@@ -297,3 +297,13 @@ func TestScansOfActorsStayWithinTheirPrefix(t *testing.T) {
 	f.disk.CorruptRange(rows.ActorKey(f.pt.Space, alice), rows.ActorKey(f.pt.Space, bob))
 	f.check("a damaged range fails", "true", rows.IsDamage(f.pt.ScanActors(&messages.ListActors{Kind: "k"}, visit)))
 }
+
+func TestSessionsOfTransactionsNeverExpire(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		client := string(protocol.AtomicSession(7, 1, 0))
+		f.commit(answered("a", client, 1, 1))
+		f.time += 9 * f.limits.SessionTTL
+		f.add(&entry{})
+		f.check("session", "from 1 1=", f.session(client))
+	})
+}

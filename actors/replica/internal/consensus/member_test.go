@@ -402,3 +402,18 @@ func TestObserverGetsEachPartitionsShareOfAnEntry(t *testing.T) {
 	f.hear(appendOf(2, origin, 12, &pb.Entry{Data: data}, changeOf(pb.ConfChangeRemoveNode, 3)))
 	f.check("index, partition, turns, data", "[11/1/0/true 11/2/1/true 12/1/0/false 12/2/0/false]", seen)
 }
+
+func TestMasterEndsWithItsTermEvenIfItIsElectedAgain(t *testing.T) {
+	f := newMaster(t)
+	f.roleChanged(nil, &pb.HardState{Term: new(uint64(3))})
+	f.check("ended terms, current term", "1,3", f.stub.ended, f.raft.leading.term)
+}
+
+func TestLaterEntriesKeepAChangePending(t *testing.T) {
+	f := newSlave(t)
+	f.hear(appendOf(2, origin, 10, changeOf(pb.ConfChangeRemoveNode, 3)))
+	f.hear(appendOf(2, entryID{11, 2}, 11, blanks(1)...))
+	f.must(f.restart())
+	f.settle()
+	f.check("members after a restart", "voters 1 2", describe(f.roster.conf.state))
+}

@@ -337,3 +337,32 @@ func TestOnlyCopyMakesRoomForItsSuccessorOnItsNode(t *testing.T) {
 		f.check(name, c.want, f.roster.destination()[0].GetReplicaId())
 	}
 }
+
+func TestEachChangeOfMembersNeedsItsOwnWitness(t *testing.T) {
+	f := newMaster(t)
+	f.commit(&messages.Entry{}, 2)
+	f.place(1, 1, 2, 3, 4)
+	f.check("before the change", "true", f.moves.majorityKnows())
+	f.TickMove()
+	f.confirm(13, 2)
+	f.check("after it", "false", f.moves.majorityKnows())
+	f.must(f.restart())
+	f.settle()
+	f.check("the log names the learner's node", "D", f.NodeOf(4))
+}
+
+func TestUnwantedReplicaWaitsForTheArchive(t *testing.T) {
+	f := newSlave(t)
+	archived := uint64(9)
+	f.env.Cfg.Archived = func(_, _ uint64) uint64 { return archived }
+	f.place(1, 2, 3)
+	f.table.Archive = 1
+	for _, want := range []string{"0", "2"} {
+		for range f.limits.CheckTicks {
+			f.env.Tick++
+			f.TickRemoval()
+		}
+		f.check("asked nodes", want, len(take[*messages.ReplicaCheck](f)))
+		archived++
+	}
+}

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"cmp"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -113,4 +115,34 @@ func TestRepairIsLoggedOnceAtEachStage(t *testing.T) {
 	f.check("stalled", "[1 1 0],[1 1 0]", lines(), lines())
 	f.put(0, "a")
 	f.check("replaced", "[1 1 1]", lines())
+}
+
+// checkedStore has damaged rows whose checksums match only the value "good".
+type checkedStore struct{ *memstore.Store }
+
+func (checkedStore) Get(key []byte) ([]byte, bool, error) {
+	d := rows.RowDamage(key, "")
+	d.Matches = func(value []byte) bool { return string(value) == "good" }
+	return nil, false, &rows.DamageError{Damage: d}
+}
+
+func TestOlderCopyRepairsOnlyARowThatHasNotChanged(t *testing.T) {
+	for _, c := range []struct {
+		value   string
+		writing bool
+		damaged string
+	}{{"good", false, "0"}, {"older", false, "1"}, {"good", true, "1"}} {
+		f := newDamaged(t)
+		f.env.Cfg.Store = checkedStore{f.disk}
+		f.env.Tick += 100
+		if c.writing {
+			f.hear(appendOf(2, entryID{12, 2}, 13, &pb.Entry{Data: encoded(&messages.Entry{Term: 2})}))
+			f.Flush()
+		}
+		m := copyOfRow(1, 9)
+		m.Ranges[0].Values[0] = []byte(c.value)
+		f.Receive(m)
+		f.settle()
+		f.check(fmt.Sprintf("%+v", c), c.damaged, len(f.disk.Damage()))
+	}
 }

@@ -330,3 +330,14 @@ func TestSnapshotsShareTheRateOfTheirNode(t *testing.T) {
 	f.host.streams.sending.Add(3)
 	f.check("a quarter of twice that rate", "[],[3],[4]", f.answer(2, false), f.piecesAfter(1), f.piecesAfter(1))
 }
+
+func TestSplitEndsSnapshotsOfTheWholeGroup(t *testing.T) {
+	f := newSlave(t, twoPartitions)
+	first := func(number uint64) *messages.SnapshotChunk {
+		return &messages.SnapshotChunk{FromReplica: 2, ToReplica: 1, Term: 2, Attempt: number, Others: 1, Checksum: rows.Checksum(nil)}
+	}
+	f.check("before", "[0]", f.offer(first(1)))
+	f.hear(appendOf(2, origin, 11, &pb.Entry{Data: encoded(&messages.Entry{Term: 2, Split: []uint64{2}})}))
+	f.flush()
+	f.check("afterwards", "false,[refused]", f.Receiving(), f.offer(first(2)))
+}

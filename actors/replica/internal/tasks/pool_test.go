@@ -101,7 +101,9 @@ func TestEndAwaitsAnOverdueFunctionUpToALimit(t *testing.T) {
 		}
 		f := newFixture(t, policy, nil)
 		f.startJobs("a", "b")
-		f.pass(time.Second)
+		f.pass(time.Second / 2)
+		f.expect("before the timeout", "<nil>", f.firstRun().ctx.Err())
+		f.pass(time.Second / 2)
 		f.expect("at the timeout", "context deadline exceeded,[]", f.firstRun().ctx.Err(), f.outcomes)
 		f.pass(timeoutGrace)
 		if stopped {

@@ -386,3 +386,22 @@ func TestSelectionKeepsTheOldestTasks(t *testing.T) {
 		t.Errorf("kept %d candidates, and listed %+v", kept, list)
 	}
 }
+
+func TestResultMayStartATaskWithTheSameLabel(t *testing.T) {
+	f := withRemoteAttempt(t)
+	turn := startOf("a")
+	turn.Cause = &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: 1}}}
+	f.play(turn, nil, nil)
+	f.expect("idle", "false", f.Idle())
+	f.cancelJob("a")
+	f.expect("steps after its cancellation", "[]", f.finish(nil))
+}
+
+func TestNewMasterRecallsTheCancellationOfAnUnwrittenTask(t *testing.T) {
+	f := newFixture(t, actors.TaskPolicy{}, nil)
+	f.pauseTasks()
+	f.startJobs("a")
+	f.cancelJob("a")
+	f.elect()
+	f.expectNothingLeft()
+}
