@@ -35,7 +35,7 @@ type mutatedFile struct {
 
 // exempt matches the calls that stay. Hooks of the simulator are not behavior, a missing lock is for the race detector to find, and a
 // function may not compile without its panic.
-var exempt = regexp.MustCompile(`^panic$|\.(Reached|Here|Fails|[pP]lanted|R?Lock|R?Unlock)$`)
+var exempt = regexp.MustCompile(`^panic$|\.(Reached(If)?|(env|node)\.At|Here|Fails|[pP]lanted|R?Lock|R?Unlock)$`)
 
 func mutateFile(name string, firstID int) (*mutatedFile, error) {
 	source, err := os.ReadFile(name)
