@@ -212,14 +212,11 @@ GOROUTINES = ./actors/loop/ $(sort $(dir $(shell grep -rlE '$(STARTS)' --include
 RACE_SLOW  = ./cluster/api/... ./cluster/gossip/ ./cluster/storage/ ./cluster/transport/
 RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|TornTail|InterruptedFirstStart|LogsAreReused|LightLoad
 
-# The race detector compiles everything again, which is faster without inlining; only Go's runtime is too slow without it.
-# Unsafe pointers are checked in this module; 'make race' also checks those of its dependencies.
-RACE_FLAGS = '-gcflags=all=-dwarf=false -l -d=checkptr=0' '-gcflags=$(MODULE)/...=-dwarf=false -l' \
-             $(foreach p,runtime internal/... math/bits sync/...,'-gcflags=$(p)=-dwarf=false -d=checkptr=0')
-
+# The race detector compiles everything again, which is faster without inlining.
+quickrace: export GOFLAGS += '-gcflags=all=-dwarf=false -l'
 quickrace: ## run the race detector on the packages that start goroutines, without most slow tests
-	$(GO) test -race $(RACE_FLAGS) -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./internal/dev/%,$(GOROUTINES))
-	$(GO) test -race $(RACE_FLAGS) -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
+	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./internal/dev/%,$(GOROUTINES))
+	$(GO) test -race -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
 
 # The names of the tests that call testkit.Slow, and their packages. Those that take longest start first.
 SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
