@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -165,6 +166,9 @@ func TestRecordsOfAllSizes(t *testing.T) {
 }
 
 func TestMemoryGrowsWithReceivedBytes(t *testing.T) {
+	// A buffer of an earlier test would look like an allocation. Two collections empty a pool.
+	runtime.GC()
+	runtime.GC()
 	s := &slowReader{data: []byte("\x80\x80\x80\x08\x03abc")} // 16 MiB announced
 	r := newRecordReader(s, 16<<20, readBuffer)
 	if _, _, err := r.next(); !errors.Is(err, io.ErrUnexpectedEOF) {
