@@ -61,7 +61,7 @@ func (h *clusterHealth) onReply(m *messages.OwnerView) {
 			h.newest = nil // an owner of feature level 1 does not compute the health
 			h.missing, h.why = h.lacksByMoves(m)
 		default:
-			h.answer() // a new owner has not received all reports yet
+			h.answer() // the owner has not received all reports yet
 			return
 		}
 		h.at = max(h.clock.number, 1)

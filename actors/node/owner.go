@@ -69,7 +69,7 @@ func (q *ownerQuestions) onReply(m *messages.OwnerView) {
 	}
 	delete(q.pending, m.GetId())
 	if !m.GetOwner() {
-		ask.reply(nil, errors.New("the ring owner is changing; retry in a few seconds"))
+		ask.reply(nil, errors.New("the ring owner is changing or waits for reports; retry in a few seconds"))
 		return
 	}
 	ask.reply(m, nil)

@@ -89,10 +89,15 @@ func excluded(state messages.StandingState) bool {
 	return state == messages.StandingState_STANDING_STATE_DEAD || state == messages.StandingState_STANDING_STATE_LEAVING
 }
 
-// awaitsReports reports whether this owner is too new to know which members are silent.
+// awaitsReports reports whether this owner can't know yet which members are silent, because it is new or has just stalled.
 func (c *clusterState) awaitsReports() bool {
-	return c.now-c.activeSince <= int64(c.cfg.Limits.ReportAge) && slices.ContainsFunc(c.table.GetMembers(), func(m *messages.Member) bool {
-		return !c.reporting(m.GetNodeId()) && c.memberState(m.GetNodeId()) != messages.StandingState_STANDING_STATE_DEAD
+	isNew := c.now-c.activeSince <= int64(c.cfg.Limits.ReportAge)
+	return slices.ContainsFunc(c.table.GetMembers(), func(m *messages.Member) bool {
+		id := m.GetNodeId()
+		if c.reporting(id) || c.memberState(id) == messages.StandingState_STANDING_STATE_DEAD {
+			return false
+		}
+		return isNew || !c.overdue(id)
 	})
 }
 

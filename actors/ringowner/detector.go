@@ -33,6 +33,8 @@ type contact struct {
 	// of reports started.
 	reportedAt, since int64
 	boot              uint64
+	// stalled is how long this node itself has stalled since reportedAt.
+	stalled int64
 	// firstAt is when the first report arrived.
 	firstAt int64
 	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each JoinStableMax
@@ -44,6 +46,12 @@ type contact struct {
 	failed map[failure]int64
 }
 
+// stamp sets the time of the newest report.
+func (c *contact) stamp(now int64) {
+	c.reportedAt = max(now, 1)
+	c.stalled = 0
+}
+
 // failure is a replica that its supervisor stopped restarting.
 type failure struct {
 	group   protocol.GroupID
@@ -53,7 +61,7 @@ type failure struct {
 // recordReport records a report.
 func (d *detector) recordReport(id string, m *messages.NodeReport) {
 	c := d.contactOf(id)
-	gap := c.reportedAt == 0 || d.now-c.reportedAt > int64(d.cfg.Limits.ReportAge)
+	gap := d.overdue(id)
 	restarted := c.boot != 0 && c.boot != m.GetMember().GetBoot()
 	if c.reportedAt == 0 {
 		c.firstAt = d.now
@@ -65,7 +73,7 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 		}
 		c.since = d.now
 	}
-	c.reportedAt = max(d.now, 1)
+	c.stamp(d.now)
 	c.boot = m.GetMember().GetBoot()
 	d.justReported = append(d.justReported, c)
 	for _, r := range m.GetReplicas() {
@@ -84,9 +92,15 @@ func (d *detector) onTick() {
 	} else if d.now-d.tickAt > int64(d.cfg.Limits.ReportAge) {
 		d.resumedAt = d.now
 	}
+	// One interval of each stall still counts as silence, so a node that keeps stalling finds silent members too.
+	if stall := d.now - d.tickAt - int64(d.cfg.Limits.Interval); stall > 0 {
+		for _, c := range d.contacts {
+			c.stalled += stall
+		}
+	}
 	d.tickAt = d.now
 	for _, c := range d.justReported {
-		c.reportedAt = max(d.now, 1)
+		c.stamp(d.now)
 	}
 	clear(d.justReported)
 	d.justReported = d.justReported[:0]
@@ -105,6 +119,13 @@ func (d *detector) contactOf(id string) *contact {
 func (d *detector) reporting(id string) bool {
 	c := d.contacts[id]
 	return c != nil && c.reportedAt != 0 && d.now-c.reportedAt <= int64(d.cfg.Limits.ReportAge)
+}
+
+// overdue reports whether a member is silent for longer than this node's own stalls explain. Right after a stall,
+// a member can be neither reporting nor overdue: its state is unknown.
+func (d *detector) overdue(id string) bool {
+	c := d.contacts[id]
+	return c == nil || c.reportedAt == 0 || d.now-c.reportedAt-c.stalled > int64(d.cfg.Limits.ReportAge)
 }
 
 // sinceReport is how long a member has not reported, at most since this node became owner.

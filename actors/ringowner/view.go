@@ -25,7 +25,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		return v
 	}
 	if o.cluster.awaitsReports() {
-		v.Owner = false // don't mark members silent before their first report
+		v.Owner = false // don't mark members silent before they had a chance to report
 		return v
 	}
 	v.Epoch = o.cluster.table.GetEpoch()
@@ -131,8 +131,7 @@ func viewMembers(c *clusterState, v *messages.OwnerView, masters map[protocol.Gr
 	}
 }
 
-// verdict assesses the cluster's health. It is nil while a new owner is still waiting for
-// reports.
+// verdict assesses the cluster's health. It is nil while the owner waits for reports.
 func verdict(c *clusterState, p *planner) *messages.ClusterHealth {
 	if c.awaitsReports() {
 		return nil
