@@ -98,6 +98,8 @@ func runScripts(t *testing.T, long bool) {
 				return err
 			}
 			e.Defer(release)
+			// A busy machine can stall a node for longer than the default timeouts.
+			e.Setenv("RINGMASTER_TIMEOUT", "1m")
 			e.Setenv("PORT", strconv.Itoa(port))
 			e.Setenv("SECOND", strconv.Itoa(port+100))
 			e.Setenv("ADDR", "127.0.0.1:"+strconv.Itoa(port))
