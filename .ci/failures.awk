@@ -63,7 +63,12 @@ following > 0 {
 /^        / && count[test] > 0 {
   key = test SUBSEP count[test]
   # A test script logs all its steps as one message, and marks the one that failed.
-  if (text ~ /^FAIL: /) details[key] = 0
+  if (text ~ /^FAIL: /) {
+    details[key] = 0
+    if (stepError != "") detail[key, ++details[key]] = stepError
+  }
+  if (text ~ /^(>|FAIL:) /) stepError = ""
+  if (last[(NR - 1) % 15] ~ /^ +\[stderr\]$/) stepError = text
   if (details[key] < 4) detail[key, ++details[key]] = text
 }
 
