@@ -348,7 +348,9 @@ type FindActors struct {
 	// Only count them, without limit.
 	Count bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
 	// How many of the following partitions may answer too, if they share the log.
-	Others        uint32 `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`
+	Others uint32 `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`
+	// Takes precedence over limit and others.
+	Merge         *MergePartitions `protobuf:"bytes,7,opt,name=merge,proto3" json:"merge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -425,6 +427,169 @@ func (x *FindActors) GetOthers() uint32 {
 	return 0
 }
 
+func (x *FindActors) GetMerge() *MergePartitions {
+	if x != nil {
+		return x.Merge
+	}
+	return nil
+}
+
+// MergePartitions asks for one answer for consecutive partitions, as far as they share the log and the budget of a
+// question reaches. Older nodes ignore it, and answer without MergedPartitions.
+type MergePartitions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many of the following partitions the answer may cover.
+	Others uint32 `protobuf:"varint,1,opt,name=others,proto3" json:"others,omitempty"`
+	// Maximum number of actors from all of them; 0 means 1000, the limit.
+	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergePartitions) Reset() {
+	*x = MergePartitions{}
+	mi := &file_ringmaster_index_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergePartitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergePartitions) ProtoMessage() {}
+
+func (x *MergePartitions) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_index_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergePartitions.ProtoReflect.Descriptor instead.
+func (*MergePartitions) Descriptor() ([]byte, []int) {
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MergePartitions) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
+func (x *MergePartitions) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// MergedPartitions says which partitions an answer covers.
+type MergedPartitions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many of the following partitions it covers. It is 0 for an unfinished count, and for an index that is not ready.
+	Others uint32 `protobuf:"varint,1,opt,name=others,proto3" json:"others,omitempty"`
+	// The last partition of the group, so that the next question can go to all groups at once.
+	GroupEnd      uint64 `protobuf:"varint,2,opt,name=group_end,json=groupEnd,proto3" json:"group_end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergedPartitions) Reset() {
+	*x = MergedPartitions{}
+	mi := &file_ringmaster_index_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergedPartitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergedPartitions) ProtoMessage() {}
+
+func (x *MergedPartitions) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_index_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergedPartitions.ProtoReflect.Descriptor instead.
+func (*MergedPartitions) Descriptor() ([]byte, []int) {
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *MergedPartitions) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
+func (x *MergedPartitions) GetGroupEnd() uint64 {
+	if x != nil {
+		return x.GroupEnd
+	}
+	return 0
+}
+
+// MergedAnswer is what ActorList and FoundActors have in common. Either can be decoded as this message.
+type MergedAnswer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Merged        *MergedPartitions      `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergedAnswer) Reset() {
+	*x = MergedAnswer{}
+	mi := &file_ringmaster_index_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergedAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergedAnswer) ProtoMessage() {}
+
+func (x *MergedAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_index_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergedAnswer.ProtoReflect.Descriptor instead.
+func (*MergedAnswer) Descriptor() ([]byte, []int) {
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MergedAnswer) GetMerged() *MergedPartitions {
+	if x != nil {
+		return x.Merged
+	}
+	return nil
+}
+
 // ListIndexes requests the state of a kind's indexes in a partition.
 type ListIndexes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -435,7 +600,7 @@ type ListIndexes struct {
 
 func (x *ListIndexes) Reset() {
 	*x = ListIndexes{}
-	mi := &file_ringmaster_index_proto_msgTypes[4]
+	mi := &file_ringmaster_index_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +612,7 @@ func (x *ListIndexes) String() string {
 func (*ListIndexes) ProtoMessage() {}
 
 func (x *ListIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_index_proto_msgTypes[4]
+	mi := &file_ringmaster_index_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +625,7 @@ func (x *ListIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIndexes.ProtoReflect.Descriptor instead.
 func (*ListIndexes) Descriptor() ([]byte, []int) {
-	return file_ringmaster_index_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListIndexes) GetKind() string {
@@ -480,7 +645,7 @@ type IndexList struct {
 
 func (x *IndexList) Reset() {
 	*x = IndexList{}
-	mi := &file_ringmaster_index_proto_msgTypes[5]
+	mi := &file_ringmaster_index_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -492,7 +657,7 @@ func (x *IndexList) String() string {
 func (*IndexList) ProtoMessage() {}
 
 func (x *IndexList) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_index_proto_msgTypes[5]
+	mi := &file_ringmaster_index_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -505,7 +670,7 @@ func (x *IndexList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexList.ProtoReflect.Descriptor instead.
 func (*IndexList) Descriptor() ([]byte, []int) {
-	return file_ringmaster_index_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *IndexList) GetIndexes() []*IndexStatus {
@@ -534,7 +699,7 @@ type IndexStatus struct {
 
 func (x *IndexStatus) Reset() {
 	*x = IndexStatus{}
-	mi := &file_ringmaster_index_proto_msgTypes[6]
+	mi := &file_ringmaster_index_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +711,7 @@ func (x *IndexStatus) String() string {
 func (*IndexStatus) ProtoMessage() {}
 
 func (x *IndexStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_index_proto_msgTypes[6]
+	mi := &file_ringmaster_index_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +724,7 @@ func (x *IndexStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexStatus.ProtoReflect.Descriptor instead.
 func (*IndexStatus) Descriptor() ([]byte, []int) {
-	return file_ringmaster_index_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_index_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *IndexStatus) GetId() uint64 {
@@ -638,7 +803,7 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x03(\x05R\x04path\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\x05R\x04type\x12!\n" +
 	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\x12\x1a\n" +
-	"\brepeated\x18\x04 \x01(\bR\brepeated\"\x90\x01\n" +
+	"\brepeated\x18\x04 \x01(\bR\brepeated\"\xc3\x01\n" +
 	"\n" +
 	"FindActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
@@ -646,7 +811,16 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"\x05after\x18\x03 \x01(\fR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05count\x18\x05 \x01(\bR\x05count\x12\x16\n" +
-	"\x06others\x18\x06 \x01(\rR\x06others\"!\n" +
+	"\x06others\x18\x06 \x01(\rR\x06others\x121\n" +
+	"\x05merge\x18\a \x01(\v2\x1b.ringmaster.MergePartitionsR\x05merge\"?\n" +
+	"\x0fMergePartitions\x12\x16\n" +
+	"\x06others\x18\x01 \x01(\rR\x06others\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"G\n" +
+	"\x10MergedPartitions\x12\x16\n" +
+	"\x06others\x18\x01 \x01(\rR\x06others\x12\x1b\n" +
+	"\tgroup_end\x18\x02 \x01(\x04R\bgroupEnd\"D\n" +
+	"\fMergedAnswer\x124\n" +
+	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\"!\n" +
 	"\vListIndexes\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\">\n" +
 	"\tIndexList\x121\n" +
@@ -677,26 +851,31 @@ func file_ringmaster_index_proto_rawDescGZIP() []byte {
 }
 
 var file_ringmaster_index_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ringmaster_index_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_ringmaster_index_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_ringmaster_index_proto_goTypes = []any{
-	(IndexOperation)(0), // 0: ringmaster.IndexOperation
-	(*IndexChange)(nil), // 1: ringmaster.IndexChange
-	(*IndexRow)(nil),    // 2: ringmaster.IndexRow
-	(*IndexField)(nil),  // 3: ringmaster.IndexField
-	(*FindActors)(nil),  // 4: ringmaster.FindActors
-	(*ListIndexes)(nil), // 5: ringmaster.ListIndexes
-	(*IndexList)(nil),   // 6: ringmaster.IndexList
-	(*IndexStatus)(nil), // 7: ringmaster.IndexStatus
+	(IndexOperation)(0),      // 0: ringmaster.IndexOperation
+	(*IndexChange)(nil),      // 1: ringmaster.IndexChange
+	(*IndexRow)(nil),         // 2: ringmaster.IndexRow
+	(*IndexField)(nil),       // 3: ringmaster.IndexField
+	(*FindActors)(nil),       // 4: ringmaster.FindActors
+	(*MergePartitions)(nil),  // 5: ringmaster.MergePartitions
+	(*MergedPartitions)(nil), // 6: ringmaster.MergedPartitions
+	(*MergedAnswer)(nil),     // 7: ringmaster.MergedAnswer
+	(*ListIndexes)(nil),      // 8: ringmaster.ListIndexes
+	(*IndexList)(nil),        // 9: ringmaster.IndexList
+	(*IndexStatus)(nil),      // 10: ringmaster.IndexStatus
 }
 var file_ringmaster_index_proto_depIdxs = []int32{
-	0, // 0: ringmaster.IndexChange.operation:type_name -> ringmaster.IndexOperation
-	3, // 1: ringmaster.IndexRow.fields:type_name -> ringmaster.IndexField
-	7, // 2: ringmaster.IndexList.indexes:type_name -> ringmaster.IndexStatus
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	0,  // 0: ringmaster.IndexChange.operation:type_name -> ringmaster.IndexOperation
+	3,  // 1: ringmaster.IndexRow.fields:type_name -> ringmaster.IndexField
+	5,  // 2: ringmaster.FindActors.merge:type_name -> ringmaster.MergePartitions
+	6,  // 3: ringmaster.MergedAnswer.merged:type_name -> ringmaster.MergedPartitions
+	10, // 4: ringmaster.IndexList.indexes:type_name -> ringmaster.IndexStatus
+	5,  // [5:5] is the sub-list for method output_type
+	5,  // [5:5] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_index_proto_init() }
@@ -710,7 +889,7 @@ func file_ringmaster_index_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_index_proto_rawDesc), len(file_ringmaster_index_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   7,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

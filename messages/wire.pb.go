@@ -1152,7 +1152,9 @@ type ListActors struct {
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Only count them, without limit. One answer may not cover all of them: see
 	// ActorList.next_after.
-	Count         bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	Count bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	// Takes precedence over limit.
+	Merge         *MergePartitions `protobuf:"bytes,6,opt,name=merge,proto3" json:"merge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1222,6 +1224,13 @@ func (x *ListActors) GetCount() bool {
 	return false
 }
 
+func (x *ListActors) GetMerge() *MergePartitions {
+	if x != nil {
+		return x.Merge
+	}
+	return nil
+}
+
 // ReadPage adds options to a list or a lookup. It is a question of its own, which older nodes
 // reject. They would ignore new fields of ListActors, or relay them without checking the
 // permission to read states.
@@ -1236,7 +1245,7 @@ type ReadPage struct {
 	Descending bool `protobuf:"varint,3,opt,name=descending,proto3" json:"descending,omitempty"`
 	// Adds the state of each actor, in order, if it fits into what is left of state_bytes.
 	States bool `protobuf:"varint,4,opt,name=states,proto3" json:"states,omitempty"`
-	// The limit for the states of each partition.
+	// The limit for the states of each partition. Merged partitions pool it, up to the size of a page.
 	StateBytes    uint32 `protobuf:"varint,5,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1343,7 +1352,8 @@ type ActorList struct {
 	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	// With more: continue after this key. It is not always that of the last actor, because
 	// one answer covers a limited number of rows.
-	NextAfter     string `protobuf:"bytes,4,opt,name=next_after,json=nextAfter,proto3" json:"next_after,omitempty"`
+	NextAfter     string            `protobuf:"bytes,4,opt,name=next_after,json=nextAfter,proto3" json:"next_after,omitempty"`
+	Merged        *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1404,6 +1414,13 @@ func (x *ActorList) GetNextAfter() string {
 		return x.NextAfter
 	}
 	return ""
+}
+
+func (x *ActorList) GetMerged() *MergedPartitions {
+	if x != nil {
+		return x.Merged
+	}
+	return nil
 }
 
 // ListedActor is one actor in a list.
@@ -1513,7 +1530,8 @@ type FoundActors struct {
 	// The position to continue after; empty: there are no more actors.
 	Next []byte `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
 	// The answers of the following partitions. Their index is ready and omitted.
-	Others        []*FoundActors `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
+	Others        []*FoundActors    `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
+	Merged        *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1579,6 +1597,13 @@ func (x *FoundActors) GetNext() []byte {
 func (x *FoundActors) GetOthers() []*FoundActors {
 	if x != nil {
 		return x.Others
+	}
+	return nil
+}
+
+func (x *FoundActors) GetMerged() *MergedPartitions {
+	if x != nil {
+		return x.Merged
 	}
 	return nil
 }
@@ -6102,14 +6127,15 @@ const file_wire_proto_rawDesc = "" +
 	"\x04send\x18\x01 \x01(\v2\x15.ringmaster.RequestIDR\x04send\">\n" +
 	"\x0fTogetherReplies\x12+\n" +
 	"\areplies\x18\x01 \x03(\v2\x11.ringmaster.ReplyR\areplies\"\r\n" +
-	"\vAskErasures\"z\n" +
+	"\vAskErasures\"\xad\x01\n" +
 	"\n" +
 	"ListActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
-	"\x05count\x18\x05 \x01(\bR\x05count\"\xcc\x01\n" +
+	"\x05count\x18\x05 \x01(\bR\x05count\x121\n" +
+	"\x05merge\x18\x06 \x01(\v2\x1b.ringmaster.MergePartitionsR\x05merge\"\xcc\x01\n" +
 	"\bReadPage\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18\x02 \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x12\x1e\n" +
@@ -6119,13 +6145,14 @@ const file_wire_proto_rawDesc = "" +
 	"\x06states\x18\x04 \x01(\bR\x06states\x12\x1f\n" +
 	"\vstate_bytes\x18\x05 \x01(\rR\n" +
 	"stateBytesB\v\n" +
-	"\tselection\"\x85\x01\n" +
+	"\tselection\"\xbb\x01\n" +
 	"\tActorList\x12/\n" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04more\x18\x03 \x01(\bR\x04more\x12\x1d\n" +
 	"\n" +
-	"next_after\x18\x04 \x01(\tR\tnextAfter\"\xcf\x01\n" +
+	"next_after\x18\x04 \x01(\tR\tnextAfter\x124\n" +
+	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\"\xcf\x01\n" +
 	"\vListedActor\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1f\n" +
@@ -6134,13 +6161,14 @@ const file_wire_proto_rawDesc = "" +
 	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
 	"\x06values\x18< \x03(\tR\x06values\x12\x14\n" +
 	"\x05state\x18= \x01(\fR\x05state\x12\x1a\n" +
-	"\boutdated\x18> \x01(\bR\boutdated\"\xc7\x01\n" +
+	"\boutdated\x18> \x01(\bR\boutdated\"\xfd\x01\n" +
 	"\vFoundActors\x12-\n" +
 	"\x05index\x18\x01 \x01(\v2\x17.ringmaster.IndexStatusR\x05index\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.ringmaster.FoundActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\fR\x04next\x12/\n" +
-	"\x06others\x18\x05 \x03(\v2\x17.ringmaster.FoundActorsR\x06others\"W\n" +
+	"\x06others\x18\x05 \x03(\v2\x17.ringmaster.FoundActorsR\x06others\x124\n" +
+	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\"W\n" +
 	"\n" +
 	"FoundActor\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
@@ -6646,25 +6674,27 @@ var file_wire_proto_goTypes = []any{
 	(*ReadUnlock)(nil),         // 75: ringmaster.ReadUnlock
 	(*EnterGate)(nil),          // 76: ringmaster.EnterGate
 	(*LeaveGate)(nil),          // 77: ringmaster.LeaveGate
-	(*IndexStatus)(nil),        // 78: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 79: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 80: ringmaster.LockedActor
-	(*EventRow)(nil),           // 81: ringmaster.EventRow
-	(*Rejection)(nil),          // 82: ringmaster.Rejection
-	(*Member)(nil),             // 83: ringmaster.Member
-	(*AppliedRow)(nil),         // 84: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 85: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 86: ringmaster.DamageReport
-	(*Backlog)(nil),            // 87: ringmaster.Backlog
-	(*ContendedActor)(nil),     // 88: ringmaster.ContendedActor
-	(*TransactionCounts)(nil),  // 89: ringmaster.TransactionCounts
-	(*Assignment)(nil),         // 90: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 91: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 92: ringmaster.StandingState
-	(*Table)(nil),              // 93: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 94: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 95: ringmaster.Purges
-	(*CrashRecords)(nil),       // 96: ringmaster.CrashRecords
+	(*MergePartitions)(nil),    // 78: ringmaster.MergePartitions
+	(*MergedPartitions)(nil),   // 79: ringmaster.MergedPartitions
+	(*IndexStatus)(nil),        // 80: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 81: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 82: ringmaster.LockedActor
+	(*EventRow)(nil),           // 83: ringmaster.EventRow
+	(*Rejection)(nil),          // 84: ringmaster.Rejection
+	(*Member)(nil),             // 85: ringmaster.Member
+	(*AppliedRow)(nil),         // 86: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 87: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 88: ringmaster.DamageReport
+	(*Backlog)(nil),            // 89: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 90: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 91: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 92: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 93: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 94: ringmaster.StandingState
+	(*Table)(nil),              // 95: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 96: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 97: ringmaster.Purges
+	(*CrashRecords)(nil),       // 98: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
 	66, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
@@ -6693,73 +6723,76 @@ var file_wire_proto_depIdxs = []int32{
 	77, // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
 	66, // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
 	29, // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
-	11, // 26: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	69, // 27: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	14, // 28: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	78, // 29: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	16, // 30: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	15, // 31: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	14, // 32: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	79, // 33: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	22, // 34: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	20, // 35: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	80, // 36: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	19, // 37: ringmaster.ActorState.related:type_name -> ringmaster.Related
-	21, // 38: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	24, // 39: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	26, // 40: ringmaster.EventList.events:type_name -> ringmaster.Event
-	24, // 41: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	24, // 42: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	81, // 43: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	66, // 44: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 45: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	82, // 46: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 47: ringmaster.Reply.code:type_name -> ringmaster.Code
-	82, // 48: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 49: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	29, // 50: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	32, // 51: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	83, // 52: ringmaster.Route.members:type_name -> ringmaster.Member
-	35, // 53: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	84, // 54: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	85, // 55: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	83, // 56: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	38, // 57: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	86, // 58: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	54, // 59: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	40, // 60: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	39, // 61: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	87, // 62: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	88, // 63: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
-	89, // 64: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
-	52, // 65: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	53, // 66: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	90, // 67: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	47, // 68: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	49, // 69: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	50, // 70: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	51, // 71: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	87, // 72: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	49, // 73: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	48, // 74: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	86, // 75: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	91, // 76: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	91, // 77: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	40, // 78: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	92, // 79: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	93, // 80: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	56, // 81: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	93, // 82: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	94, // 83: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	94, // 84: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	65, // 85: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	95, // 86: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	96, // 87: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	88, // [88:88] is the sub-list for method output_type
-	88, // [88:88] is the sub-list for method input_type
-	88, // [88:88] is the sub-list for extension type_name
-	88, // [88:88] is the sub-list for extension extendee
-	0,  // [0:88] is the sub-list for field type_name
+	78, // 26: ringmaster.ListActors.merge:type_name -> ringmaster.MergePartitions
+	11, // 27: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	69, // 28: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	14, // 29: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	79, // 30: ringmaster.ActorList.merged:type_name -> ringmaster.MergedPartitions
+	80, // 31: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	16, // 32: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	15, // 33: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	79, // 34: ringmaster.FoundActors.merged:type_name -> ringmaster.MergedPartitions
+	14, // 35: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	81, // 36: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	22, // 37: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	20, // 38: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	82, // 39: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	19, // 40: ringmaster.ActorState.related:type_name -> ringmaster.Related
+	21, // 41: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	24, // 42: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	26, // 43: ringmaster.EventList.events:type_name -> ringmaster.Event
+	24, // 44: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	24, // 45: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	83, // 46: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	66, // 47: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 48: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	84, // 49: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 50: ringmaster.Reply.code:type_name -> ringmaster.Code
+	84, // 51: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 52: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	29, // 53: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	32, // 54: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	85, // 55: ringmaster.Route.members:type_name -> ringmaster.Member
+	35, // 56: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	86, // 57: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	87, // 58: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	85, // 59: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	38, // 60: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	88, // 61: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	54, // 62: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	40, // 63: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	39, // 64: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	89, // 65: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	90, // 66: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	91, // 67: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	52, // 68: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	53, // 69: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	92, // 70: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	47, // 71: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	49, // 72: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	50, // 73: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	51, // 74: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	89, // 75: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	49, // 76: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	48, // 77: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	88, // 78: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	93, // 79: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	93, // 80: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	40, // 81: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	94, // 82: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	95, // 83: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	56, // 84: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	95, // 85: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	96, // 86: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	96, // 87: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	65, // 88: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	97, // 89: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	98, // 90: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	91, // [91:91] is the sub-list for method output_type
+	91, // [91:91] is the sub-list for method input_type
+	91, // [91:91] is the sub-list for extension type_name
+	91, // [91:91] is the sub-list for extension extendee
+	0,  // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
