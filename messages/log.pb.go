@@ -826,6 +826,9 @@ type Turn struct {
 	Asked string `protobuf:"bytes,32,opt,name=asked,proto3" json:"asked,omitempty"`
 	// An encoded TurnSample, if the kind keeps its inputs. Written from level 5 on.
 	Sample []byte `protobuf:"bytes,33,opt,name=sample,proto3" json:"sample,omitempty"`
+	// After the turn, the session of its request has only this answer and this low-water mark. So replicas replace the
+	// session's row without reading it. Written from level 6 on.
+	SoleAnswer bool `protobuf:"varint,34,opt,name=sole_answer,json=soleAnswer,proto3" json:"sole_answer,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
 	// IDs of the actor's earlier tasks that the turn stopped; see Work.stopped. Written from level 4 on.
@@ -1039,6 +1042,13 @@ func (x *Turn) GetSample() []byte {
 		return x.Sample
 	}
 	return nil
+}
+
+func (x *Turn) GetSoleAnswer() bool {
+	if x != nil {
+		return x.SoleAnswer
+	}
+	return false
 }
 
 func (x *Turn) GetCanceledTasks() []uint64 {
@@ -5989,7 +5999,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xe6\b\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\x87\t\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -6014,7 +6024,9 @@ const file_log_proto_rawDesc = "" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
 	"\x06offset\x18\x1f \x01(\rR\x06offset\x12\x14\n" +
 	"\x05asked\x18  \x01(\tR\x05asked\x12\x16\n" +
-	"\x06sample\x18! \x01(\fR\x06sample\x12%\n" +
+	"\x06sample\x18! \x01(\fR\x06sample\x12\x1f\n" +
+	"\vsole_answer\x18\" \x01(\bR\n" +
+	"soleAnswer\x12%\n" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +

@@ -175,6 +175,8 @@ var defects = []Defect{
 	{"slave-unconfirmed", "a replica reports the true age of its state", NeedsLags},
 	{"snapshot-mixed", "a snapshot holds nothing of an earlier, failed one", NeedsCommands},
 	{"snapshot-without-sessions", "a snapshot includes stored replies", NeedsCommands},
+	{"sole-answer-forgotten", "a session keeps an unwritten answer when it gets another", NeedsSends},
+	{"sole-answer-of-many", "an answer replaces its session only if there is no other", NeedsSends},
 	{"split-late-clock", "all replicas of a new group start equal", NeedsSplits},
 	{"split-skipped", "a replica keeps the partitions of a split that it has acknowledged", NeedsSplits},
 	{"split-term-reset", "the terms of a partition never fall", NeedsSplits},

@@ -74,6 +74,8 @@ var (
 	SubscriberBackoff  = add(6, "failing subscribers that back off in their topic")
 	Reconciliation     = add(6, "topics, watches and members that survive a recovery")
 	WatchRenewals      = add(6, "watches that ignore an outdated `Gone`")
+	SoleAnswers        = add(6, "answers that replicas store without a read")
+	LocalSends         = add(6, "sends that share their sender's commit")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -79,3 +79,21 @@ func (p *partDecoder) deliveryCause(data []byte, cause *messages.Cause) error {
 		return nil
 	})
 }
+
+func decodeDelivered(data []byte, d *messages.Delivered) error {
+	return orKnown(eachField(data, func(tag, number uint64, _ []byte) error {
+		switch tag {
+		case 1<<3 | varint:
+			d.Partition = number
+		case 2<<3 | varint:
+			d.Sequence = number
+		case 3<<3 | varint:
+			d.From = number
+		case 4<<3 | varint:
+			d.Offset = uint32(number)
+		default:
+			return errRare
+		}
+		return nil
+	}), data, d)
+}

@@ -35,10 +35,13 @@ type decodedTurn struct {
 // Decode is DecodeEffects. The next call overwrites the turns, their request IDs, state changes,
 // bucket writes, tasks, causes, positions and local parts, and the index changes, but nothing that these refer to.
 func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
-	count := 0
+	var count, reports int
 	err := eachField(data, func(tag, _ uint64, _ []byte) error {
-		if tag == 3<<3|length {
+		switch tag {
+		case 3<<3 | length:
 			count++
+		case 4<<3 | length:
+			reports++
 		}
 		return nil
 	})
@@ -50,6 +53,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	d.slab = slices.Grow(d.slab[:0], count)[:count]
 	d.turns = slices.Grow(d.turns[:0], count)
 	e := &messages.Entry{Turns: d.turns}
+	e.Delivered = slices.Grow(e.GetDelivered(), reports)
+	delivered := make([]messages.Delivered, reports)
 	return e, eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
 		case 1<<3 | varint:
@@ -67,9 +72,9 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 		case 60<<3 | length:
 			return d.parts.indexChange(value, e)
 		case 4<<3 | length:
-			delivered := &messages.Delivered{}
-			e.Delivered = append(e.Delivered, delivered)
-			return decodeKnown(value, delivered)
+			report := &delivered[len(e.GetDelivered())]
+			e.Delivered = append(e.Delivered, report)
+			return decodeDelivered(value, report)
 		case 5<<3 | length:
 			if e.GetRestore() == nil {
 				e.Restore = &messages.RestoreStep{}
@@ -151,6 +156,8 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Asked = shared(value, last.GetAsked())
 		case 33<<3 | length:
 			t.Sample = value
+		case 34<<3 | varint:
+			t.SoleAnswer = number != 0
 		case 160<<3 | length:
 			return d.prepared(value, t)
 		case 161<<3 | varint:

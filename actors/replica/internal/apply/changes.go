@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -30,10 +28,12 @@ type changes struct {
 	tasks    map[uint64]taskRow
 	prepared map[actors.ActorID]preparedRow
 	ops      opList
-	sends    map[uint64]uint64
 	emitted  []emitted
-	// newSends has the new, undelivered sends by their receiving partition.
-	newSends map[uint64][]newSend
+	// sent lists the numbers of the new sends. newSends has the undelivered ones.
+	sent     []sendNumber
+	newSends map[sendNumber]newSend
+	// soleAnswers has the encoded rows of further changed sessions; see sole_answers.go.
+	soleAnswers map[string][]byte
 	// lostSessions are the changed sessions whose rows are damaged.
 	lostSessions map[string]bool
 	// lastSession is the session of the newest turn: the next turn often has the same client.
@@ -62,10 +62,7 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 	c.next = g.next
 	// The first partition keeps its numbers in the group's own applied row.
 	if pt.Offset > 0 {
-		c.next = proto.CloneOf(pt.Base)
-	}
-	for _, d := range c.next.GetLastSends() {
-		c.sends[d.GetPartition()] = d.GetSequence()
+		c.next = cloneApplied(pt.Base)
 	}
 	return c
 }
@@ -83,7 +80,9 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if len(c.next.Feeds) > 0 {
 		c.feedTurn(id, t, time, index)
 	}
-	if t.GetRequest() != nil {
+	if t.GetSoleAnswer() {
+		c.replaceSession(t, index)
+	} else if t.GetRequest() != nil {
 		if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
 			a.Actor = unknownActor
 		}
@@ -155,6 +154,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 		return s.addReusing(t, time, index, limit)
 	}
 	client := string(t.GetRequest().GetClient())
+	c.decodeSession(client)
 	s := c.sessions[client]
 	first := s == nil
 	if first {
@@ -250,19 +250,28 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	}
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
 	c.pt.changedActors, c.pt.changedRows = len(c.states), len(c.ops.points)
-	for _, client := range slices.Sorted(maps.Keys(c.sessions)) {
-		if key := rows.SessionKey(c.space, client); c.lostSessions[client] {
-			ops = append(ops, rows.Op{Kind: rows.Lose, Key: key})
-		} else {
-			ops = append(ops, rows.PutMessage(key, c.sessions[client].row()))
-		}
-	}
+	ops = c.appendSessions(ops)
 	c.finishTasks()
 	c.finishPrepared()
-	ops = c.ops.appendPoints(ops)
-	c.next.LastSends = nil
-	for _, p := range slices.Sorted(maps.Keys(c.sends)) {
-		c.next.LastSends = append(c.next.LastSends, &messages.Delivered{Partition: p, Sequence: c.sends[p]})
+	return c.ops.appendPoints(ops)
+}
+
+// appendSessions appends the rows of the changed sessions, in the order of their keys.
+func (c *changes) appendSessions(ops []rows.Op) []rows.Op {
+	clients := make([]string, 0, len(c.sessions)+len(c.soleAnswers))
+	clients = slices.AppendSeq(clients, maps.Keys(c.sessions))
+	clients = slices.AppendSeq(clients, maps.Keys(c.soleAnswers))
+	slices.Sort(clients)
+	for _, client := range clients {
+		key := rows.SessionKey(c.space, client)
+		switch value := c.soleAnswers[client]; {
+		case value != nil:
+			ops = append(ops, rows.Op{Kind: rows.Put, Key: key, Value: value})
+		case c.lostSessions[client]:
+			ops = append(ops, rows.Op{Kind: rows.Lose, Key: key})
+		default:
+			ops = append(ops, rows.PutMessage(key, c.sessions[client].row()))
+		}
 	}
 	return ops
 }

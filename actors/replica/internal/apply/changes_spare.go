@@ -22,24 +22,25 @@ func emptyChanges(actorCount, rowCount int) *changes {
 	}
 	return &changes{
 		states: make(map[actors.ActorID]stateRow, actorCount), ops: opList{points: make([]listedOp, 0, rowCount)},
-		sessions: map[string]*Session{}, sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
+		sessions: map[string]*Session{}, soleAnswers: map[string][]byte{}, tasks: map[uint64]taskRow{},
 		prepared: map[actors.ActorID]preparedRow{},
 	}
 }
 
 // release leaves the memory of finished changes to later ones.
 func (c *changes) release() {
-	if max(len(c.states), len(c.sessions), len(c.tasks)) > spareActorsMax || cap(c.ops.points) > spareRowsMax {
+	if max(len(c.states), len(c.sessions), len(c.soleAnswers), len(c.tasks)) > spareActorsMax || cap(c.ops.points) > spareRowsMax {
 		return
 	}
 	clear(c.states)
 	clear(c.sessions)
-	clear(c.sends)
+	clear(c.soleAnswers)
 	clear(c.tasks)
 	clear(c.prepared)
 	clear(c.ops.points)
 	*c = changes{
-		states: c.states, sessions: c.sessions, sends: c.sends, tasks: c.tasks, prepared: c.prepared, ops: opList{points: c.ops.points[:0]},
+		states: c.states, sessions: c.sessions, soleAnswers: c.soleAnswers, tasks: c.tasks, prepared: c.prepared,
+		ops: opList{points: c.ops.points[:0]},
 	}
 	spareChanges.Put(c)
 }

@@ -19,6 +19,7 @@ import (
 func (c *changes) erase(t *messages.Turn, time int64, index uint64) {
 	c.erased.AddTurn(t, index)
 	c.next.Erasures = afterErasure(c.next.GetErasures(), t.GetErasure(), time, index)
+	c.decodeSessions()
 	for _, s := range c.sessions {
 		s.Erase(&c.erased)
 	}

@@ -41,6 +41,7 @@ type groupTotals struct {
 	tagsAnswers bool
 	// spareTasks are the rows of tasks that have ended. A workflow's turn ends one task and starts the next.
 	spareTasks []*messages.Work
+	sole       soleAnswer
 }
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
@@ -118,7 +119,7 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 	for _, c := range g.parts {
 		if c != nil {
 			c.finishSends()
-			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks)
+			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks) + len(c.sessions) + len(c.soleAnswers)
 		}
 	}
 	ops := make([]rows.Op, 0, count)

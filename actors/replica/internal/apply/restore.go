@@ -208,6 +208,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	}
 	clear(c.states)
 	clear(c.sessions)
+	clear(c.soleAnswers)
 	clear(c.tasks)
 	clear(c.prepared)
 	clear(c.newSends)
@@ -235,6 +236,7 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 // An idempotency key belongs to one actor, so its newest use counts. Numbered requests of two partitions can't
 // be told apart: all their numbers count as confirmed, so that no retry runs.
 func (c *changes) mergeSession(s *Session) *Session {
+	c.decodeSession(s.Client)
 	other := c.sessions[s.Client]
 	if other == nil {
 		var err error
@@ -275,7 +277,7 @@ func (c *changes) restoreApplied(a *messages.AppliedRow) {
 		c.group.next.RecoveredIndex = max(c.group.next.GetRecoveredIndex(), 1)
 	}
 	for _, d := range a.GetLastSends() {
-		c.sends[d.GetPartition()] = max(c.sends[d.GetPartition()], d.GetSequence())
+		c.sent = append(c.sent, sendNumber{d.GetPartition(), d.GetSequence()})
 	}
 	for _, k := range a.GetKinds() {
 		c.group.kinds[k.GetKind()] = max(c.group.kinds[k.GetKind()], k.GetVersion())

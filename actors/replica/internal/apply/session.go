@@ -65,6 +65,15 @@ type Answer struct {
 
 func (a *Answer) bytes() int { return len(a.Reply) + len(a.Rejection.GetMessage()) }
 
+// fill overwrites m with the stored form of an answer, and returns m.
+func (a *Answer) fill(m *messages.Answer) *messages.Answer {
+	*m = messages.Answer{
+		Sequence: a.Sequence, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
+		ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased,
+	}
+	return m
+}
+
 // sessionOverhead and answerOverhead are the memory of a Session and an Answer, with their entries in maps.
 const sessionOverhead, answerOverhead = 256, 192
 
@@ -171,11 +180,8 @@ func (s *Session) RaiseLowWater(lowWater uint64) {
 
 func (s *Session) row() *messages.SessionRow {
 	row := &messages.SessionRow{Touched: s.Touched, LowWater: s.LowWater}
-	for q, a := range s.Answers.All {
-		row.Answers = append(row.Answers, &messages.Answer{
-			Sequence: q, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
-			ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased,
-		})
+	for _, a := range s.Answers.All {
+		row.Answers = append(row.Answers, a.fill(&messages.Answer{}))
 	}
 	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })
 	return row
@@ -217,6 +223,7 @@ func (s *Session) expired(l *shared.Limits, time int64) bool {
 // expireSessions removes the changed sessions that are old; sessionPass handles the others. A session that is used
 // after it expired starts empty; see changes.session.
 func (c *changes) expireSessions() {
+	c.decodeSessions()
 	for client, s := range c.sessions {
 		if s.expired(&c.env.Cfg.Limits, c.group.sessionTime()) {
 			delete(c.sessions, client)

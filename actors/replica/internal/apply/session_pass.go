@@ -87,7 +87,7 @@ func (c *changes) scanSessions(from []byte, sweep bool, visit func(rows.Op) erro
 	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
 	return c.scanReadable(from, to, func(key, value []byte) error {
 		client := string(key[len(prefix):])
-		if c.sessions[client] != nil {
+		if c.sessions[client] != nil || c.soleAnswers[client] != nil {
 			return nil
 		}
 		if err := proto.Unmarshal(value, row); err != nil {

@@ -91,7 +91,8 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	b = appendBytes(b, 30, t.Caller)
 	b = appendNumber(b, 31, uint64(t.Offset))
 	b = appendBytes(b, 32, t.Asked)
-	return size.fill(appendBytes(b, 33, t.Sample))
+	b = appendBytes(b, 33, t.Sample)
+	return size.fill(appendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer)))
 }
 
 // length is the space for a message's length, from one offset to another.

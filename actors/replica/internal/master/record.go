@@ -222,6 +222,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		s := t.session
 		t.leaveSession()
 		rc.sessions.addUncommitted(s, e, b)
+		e.SoleAnswer = rc.sessions.hasOnly(s, e.GetRequest())
 	}
 	rc.pipeline.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)

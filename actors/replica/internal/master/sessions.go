@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -98,6 +99,16 @@ func (ss *sessions) addUncommitted(s *session, t *messages.Turn, b *batch) {
 	a := ss.add(s, t, &b.index)
 	a.Batch = b.number
 	b.answers = append(b.answers, a)
+}
+
+// hasOnly returns messages.Turn.sole_answer for the request that was just added. It is false for the numbered requests of
+// clients, because replicas read such a session once for many turns.
+func (ss *sessions) hasOnly(s *session, id *messages.RequestID) bool {
+	if id.GetSequence() != 0 && !apply.IsClusterSession(s.Client) {
+		return false
+	}
+	sole := (s.Answers.Count == 1 || ss.env.Planted("sole-answer-of-many")) && s.Answers.Get(id.GetSequence()) != nil
+	return sole && s.LowWater == max(id.GetLowWater(), 1) && ss.env.Writes(feature.SoleAnswers)
 }
 
 // knownID returns the ID under which a partition knows a request: id, or the alias of its
