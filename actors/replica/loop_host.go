@@ -133,6 +133,7 @@ func (h *loopHost) endOfPass() {
 	h.node.At("replica.endOfPass")
 	h.members.Disk.Submit()
 	h.members.Network.Flush()
+	h.node.Scans.PassEnded()
 	h.node.Throttle.PassEnded(h.node.Cfg.Steady())
 }
 

@@ -21,6 +21,7 @@ import (
 const (
 	probeFound    = "a lookup found actors"
 	probeBuilding = "a lookup met a partly built index"
+	probeMerged   = "one answer covered several partitions"
 )
 
 // startLookups starts a client for each kind with indexes. It checks lookups throughout the run.
@@ -50,7 +51,7 @@ func (c *Client) randomFilter(x *index.Index, state []byte) string {
 	values := x.Values(state)
 	for i, field := range conditions {
 		operator := "="
-		if i == len(conditions)-1 {
+		if i == len(conditions)-1 && c.rng.IntN(3) > 0 {
 			operator = []string{"=", "<", "<=", ">", ">="}[c.rng.IntN(5)]
 		}
 		conditions[i] = fmt.Sprintf("%s %s %q", field, operator, values[i])
@@ -66,7 +67,12 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 	ask := &messages.FindActors{
 		Kind: b.Kind(), Where: c.randomFilter(x, states[keys[c.rng.IntN(len(keys))]].GetState()), Limit: uint32(1 + c.rng.IntN(20)),
 	}
-	call := &messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Find{Find: ask}}}
+	first := partition
+	if c.rng.IntN(4) > 0 {
+		first -= uint64(c.rng.IntN(min(int(partition), 3)))
+		ask.Merge = &messages.MergePartitions{Others: uint32(c.rng.IntN(c.env.cfg.Partitions)), Limit: ask.GetLimit()}
+	}
+	call := &messages.Call{Partition: first, Question: &messages.Question{Question: &messages.Question_Find{Find: ask}}}
 	if c.rng.IntN(3) == 0 {
 		call.MaxLagMs, least = 2000, 0
 	}
@@ -89,11 +95,12 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 			}
 			return
 		}
-		if reply.GetIndex() < least {
+		covered := first+uint64(found.GetMerged().GetOthers()) >= partition
+		if covered && reply.GetIndex() < least {
 			c.env.journal.Violate("a lookup sees every earlier command", "partition %d answered at entry %d, after entry %d was committed",
 				partition, reply.GetIndex(), least)
 		}
-		c.env.compareLookup(partition, reply.GetIndex(), ask, matching, found)
+		c.env.compareLookup(first, reply.GetIndex(), ask, matching, found)
 		ask.After = found.GetNext()
 		if len(ask.GetAfter()) == 0 {
 			return
@@ -103,6 +110,11 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 
 func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActors, matching *index.Range, found *messages.FoundActors) {
 	states, _ := env.committed.StatesAt(partition, ask.GetKind(), at)
+	for i := range uint64(found.GetMerged().GetOthers()) {
+		others, _ := env.committed.StatesAt(partition+1+i, ask.GetKind(), at)
+		maps.Copy(states, others)
+		env.journal.Probe(probeMerged)
+	}
 	var entries [][]byte
 	for key, row := range states {
 		for entry := range index.Entries(matching.Index.ID, matching.Index.Fields, key, row.GetState()) {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,18 +27,14 @@ func (c *Client) ListActors(_ context.Context, q actors.ListQuery) (*actors.List
 	limit := int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
 	page := &actors.ListPage{}
 	var found []*messages.FoundActor
-	for p := range uint64(c.env.cfg.Partitions) {
-		// One actor more than the limit shows that there is another page.
-		end, more := len(found)+limit, true
-		for next := proto.CloneOf(ask); more && len(found) <= end; {
-			answer, err := c.continueList(p+1, next)
-			if err != nil {
-				return nil, err
-			}
-			page.Total += answer.GetCount()
-			found = append(found, answer.GetActors()...)
-			more = len(answer.GetNext()) > 0
+	for first, last := uint64(1), uint64(c.env.cfg.Partitions); first <= last; {
+		answer, err := c.listFrom(first, proto.CloneOf(ask), &messages.MergePartitions{Others: uint32(last - first), Limit: uint32(limit)})
+		if err != nil {
+			return nil, err
 		}
+		page.Total += answer.GetCount()
+		found = append(found, answer.GetActors()...)
+		first += 1 + uint64(answer.GetMerged().GetOthers())
 	}
 	slices.SortFunc(found, func(a, b *messages.FoundActor) int { return bytes.Compare(a.GetPosition(), b.GetPosition()) })
 	if q.Descending {
@@ -66,6 +64,34 @@ func (c *Client) CountActors(ctx context.Context, kind, prefix string) (uint64, 
 	return page.Total, nil
 }
 
+// listFrom returns the first actors of a partition, and of those that answer with it.
+func (c *Client) listFrom(partition uint64, ask *messages.ReadPage, merge *messages.MergePartitions) (*messages.FoundActors, error) {
+	if find := ask.GetFind(); find != nil {
+		find.Merge = merge
+	} else {
+		ask.GetList().Merge = merge
+	}
+	all := &messages.FoundActors{}
+	for {
+		answer, err := c.continueList(partition, ask)
+		if err != nil {
+			return nil, err
+		}
+		merge.Others = answer.GetMerged().GetOthers()
+		all.Merged = answer.GetMerged()
+		all.Count += answer.GetCount()
+		// A later answer may cover fewer partitions. The caller reads the others again.
+		kind := cmp.Or(ask.GetList().GetKind(), ask.GetFind().GetKind())
+		all.Actors = slices.DeleteFunc(append(all.Actors, answer.GetActors()...), func(f *messages.FoundActor) bool {
+			return ring.Partition(kind, f.GetActor().GetKey(), uint32(c.env.cfg.Partitions)) > partition+uint64(merge.GetOthers())
+		})
+		// One actor more than the limit shows that there is another page.
+		if len(answer.GetNext()) == 0 || len(all.GetActors()) > int(merge.GetLimit()) {
+			return all, nil
+		}
+	}
+}
+
 // continueList returns a partition's answer in the form of a lookup's, and moves the question past it.
 func (c *Client) continueList(partition uint64, ask *messages.ReadPage) (*messages.FoundActors, error) {
 	question := &messages.Question{Question: &messages.Question_Page{Page: proto.CloneOf(ask)}}
@@ -92,5 +118,6 @@ func (c *Client) continueList(partition uint64, ask *messages.ReadPage) (*messag
 	ask.GetList().After = list.GetNextAfter()
 	found.Next = []byte(list.GetNextAfter())
 	found.Count = list.GetCount()
+	found.Merged = list.GetMerged()
 	return found, nil
 }

@@ -19,6 +19,8 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"lock-queue-unchecked":      stageContention,
 	"transactions-always-wait":  stageContention,
 	"restore-without-prepared":  stageRestoredLocks,
+	"merge-past-unread":         stageLookups,
+	"summary-misses-writes":     stageLookups,
 	"dirty-read":                stageDirtyRead,
 	"events-by-flush":           stageEvents,
 	"keep-speculation":          stageRefused,

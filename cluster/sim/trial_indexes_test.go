@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -91,5 +93,56 @@ func editing(c *Client) {
 			state.PendingEmail = strings.Repeat("x", 2000) // replicated as deltas
 		}
 		_, _ = setProfile.Call(c.Context(), c, id.Key, state)
+	}
+}
+
+// stageLookups finds rare and common values while groups fail over, split and move, and backups pause them.
+func stageLookups(seed uint64) (Config, func(w *World)) {
+	tr := indexTrial()
+	tr.clientsOf = func(*World) []func(c *Client) { return []func(c *Client){editing, findingOwn, findingOwn} }
+	cfg := growing(tr.config(seed))
+	cfg.Partitions, cfg.Duration = 24, 30*time.Second
+	cfg.Limits.ScanRows = 8 << (seed % 6)                                // a summary takes many steps, or few
+	cfg.Faults.Every = map[string]time.Duration{"clock": 0, "strobe": 0} // backups need a time that separates entries
+	return cfg, func(w *World) {
+		a := startArchive(w)
+		w.Go(func(c *Client) {
+			for ; w.Now() < w.cfg.Duration; c.Sleep(4 * time.Second) {
+				a.takeBackup(c)
+			}
+		})
+		tr.body(w)
+	}
+}
+
+// findingOwn creates profiles, and must find each by its email and by its key.
+func findingOwn(c *Client) {
+	for ; c.Running(); c.Think() {
+		key := fmt.Sprintf("%016x", c.rng.Uint64())
+		if _, err := setProfile.Call(c.Context(), c, key, &userspb.User{Email: &key}); err != nil {
+			continue
+		}
+		q := actors.ListQuery{Kind: "profile", Where: "email = " + key}
+		if c.rng.IntN(4) == 0 {
+			q = actors.ListQuery{Kind: "profile", Prefix: key}
+		}
+		if page, err := c.ListActors(c.Context(), q); err == nil && len(page.Actors) != 1 && !c.env.committed.Abandoned {
+			c.env.journal.Violate("a lookup sees every earlier command", "%+v found %v", q, page.Actors)
+		}
+	}
+}
+
+func TestLookupsInChangingGroups(t *testing.T) {
+	testkit.Slow(t)
+	probes := map[string]int{}
+	for _, seed := range seeds(t, 1) {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			cfg, body := stageLookups(seed)
+			addUp(probes, Test(t, cfg, body).Probes)
+		})
+	}
+	t.Logf("states: %v", probes)
+	if len(probes) > 0 && probes[probeMerged] == 0 {
+		t.Errorf("no seed reached the state %q", probeMerged)
 	}
 }

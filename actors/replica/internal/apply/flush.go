@@ -291,6 +291,7 @@ func (s *State) Written(index uint64) bool {
 	p.writing, p.patched = 0, 0
 	p.replacing, p.ahead = false, false
 	s.recent, s.Stored = recency{}, index
+	s.parts = unwrittenParts{}
 	s.erased, s.erasedTo = Erased{}, 0
 	return true
 }

@@ -117,17 +117,14 @@ func (s *IndexSpan) Scan(from, to []byte, descending bool, visit func(key, value
 // that the index was dropped before these changes, so the store's rows do not count.
 func (pt *Partition) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
 	waiting = map[string]*messages.IndexChange{}
-	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
-		for _, change := range e.GetIndexes() {
-			switch key := change.GetKey(); {
-			case change.GetOffset() != pt.Offset:
-			case change.GetOperation() == IndexDeletePrefix && bytes.HasPrefix(from, key):
-				clear(waiting)
-				dropped = true
-			case bytes.Compare(key, from) >= 0 && bytes.Compare(key, to) < 0:
-				waiting[string(key)] = change
-			}
+	for _, change := range pt.unwritten.byPartition().indexes[pt.Offset] {
+		switch key := change.GetKey(); {
+		case change.GetOperation() == IndexDeletePrefix && bytes.HasPrefix(from, key):
+			clear(waiting)
+			dropped = true
+		case bytes.Compare(key, from) >= 0 && bytes.Compare(key, to) < 0:
+			waiting[string(key)] = change
 		}
-	})
+	}
 	return waiting, dropped
 }

@@ -258,9 +258,3 @@ func (pt *Partition) Senders() (*messages.Senders, error) {
 	})
 	return &messages.Senders{Partitions: slices.Sorted(maps.Keys(found))}, nil
 }
-
-// EachWaiting visits the effects of the group's unwritten entries, oldest first. They include turns
-// of the other partitions.
-func (pt *Partition) EachWaiting(visit func(e *messages.Entry, index uint64)) {
-	pt.unwritten.EachWaiting(visit)
-}

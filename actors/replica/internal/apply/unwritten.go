@@ -19,6 +19,7 @@ type Unwritten struct {
 	Applied uint64
 	entries []Entry
 	recent  recency
+	parts   unwrittenParts
 	// erased holds the actors that the entries up to erasedTo erase.
 	erased   Erased
 	erasedTo uint64

@@ -126,6 +126,7 @@ func (m *Master) Work() {
 	m.passReceipts()
 	m.advanceTasks()
 	m.admitEventReads()
+	m.reads.runScans()
 	m.liveQueries.Work()
 	m.runner.readStates()
 	m.Propose()

@@ -54,6 +54,8 @@ type reads struct {
 	context                   uint64
 	// checks are the checks in flight, oldest first.
 	checks []readCheck
+	// scans are the lists and lookups that only wait for their share of the loop, oldest first.
+	scans []*read
 }
 
 // readCheck is a check in flight.
@@ -216,7 +218,7 @@ func (rs *reads) tryAnswer(rd *read) {
 	if rd.ask != nil {
 		if rd.index <= rs.state.Applied {
 			rd.answered = true
-			rd.ask()
+			rs.answerQuestion(rd)
 		}
 		return
 	}
@@ -235,6 +237,26 @@ func (rs *reads) tryAnswer(rd *read) {
 	}
 	rs.ledger.partOf(rd.held.req).queries++
 	rs.ledger.answer(rd.held.req, rd.held.reply)
+}
+
+// answerQuestion answers a question whose index is applied. Any later state is a valid answer too.
+func (rs *reads) answerQuestion(rd *read) {
+	if !query.IsScan(rd.held.req.Call.GetQuestion()) {
+		rd.ask()
+		return
+	}
+	rs.scans = append(rs.scans, rd)
+	rs.runScans()
+}
+
+// runScans answers the lists and lookups that this pass has room for.
+func (rs *reads) runScans() {
+	for len(rs.scans) > 0 && rs.env.MayScan() {
+		rd := rs.scans[0]
+		rs.scans[0] = nil
+		rs.scans = rs.scans[1:]
+		rd.ask()
+	}
 }
 
 // answerError answers a turn with a final error: nothing was changed, and nothing will be. Only the current
@@ -281,6 +303,9 @@ func (rs *reads) reset() {
 			}
 		}
 	}
-	rs.arrived, rs.asked = nil, nil
+	for _, rd := range rs.scans {
+		rs.ledger.answer(rd.held.req, rs.ledger.notMaster())
+	}
+	rs.arrived, rs.asked, rs.scans = nil, nil, nil
 	rs.confirmed, rs.checks = nil, nil
 }

@@ -197,3 +197,21 @@ func TestQueryWaitsForTurnsOfOtherActorsUnlikeAnAsk(t *testing.T) {
 	ask.Cause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
 	p.want("replies", p.run(p.query(), ask), "- a")
 }
+
+func TestListsYieldToCalls(t *testing.T) {
+	for want, end := range map[string]func(*probe){
+		"OK OK":         func(p *probe) { p.Work() },
+		"NOT_MASTER OK": func(p *probe) { p.End() },
+	} {
+		p := newProbe(t)
+		p.env.Scanned(p.env.Cfg.Limits.ScanRows)
+		list := p.inspection()
+		list.Question = &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "k"}}}
+		got := p.run(list, p.query())
+		p.want("in a full pass", got, "- OK")
+		p.env.Scans.PassEnded()
+		end(p)
+		p.want("in the next pass", got, want)
+		p.wantSettled()
+	}
+}

@@ -10,7 +10,8 @@
 //   - A watch gets each event once, in order, whichever replicas answer it. If events have expired,
 //     it learns of the gap.
 //   - One question reads at most Limits.ScanRows and ScanBytes, because it runs on the loop. An
-//     incomplete answer says where to continue.
+//     incomplete answer says where to continue. A lookup may read a quarter more, to build a summary.
+//   - A merged answer shows all its partitions at one entry.
 //
 // # Assumptions
 //

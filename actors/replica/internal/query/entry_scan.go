@@ -17,20 +17,13 @@ const seekRows = 8
 
 // entryScan reads the index entries that a filter selects in one partition.
 type entryScan struct {
+	pt         *apply.Partition
 	kind       string
 	branches   []index.Branch
 	descending bool
 	span       *apply.IndexSpan
 	budget     *shared.Budget
 	started    bool
-}
-
-// hit is an actor that an index entry names.
-type hit struct {
-	key      string
-	position []byte
-	// size is that of the entry's row.
-	size int
 }
 
 func newEntryScan(pt *apply.Partition, kind string, matching *index.Selection, descending bool, budget *shared.Budget) *entryScan {
@@ -46,7 +39,7 @@ func newEntryScan(pt *apply.Partition, kind string, matching *index.Selection, d
 		}
 	}
 	span := pt.IndexSpan(rows.IndexEntryKey(kind, from), rows.IndexEntryKey(kind, to))
-	return &entryScan{kind: kind, branches: matching.Branches, descending: descending, span: span, budget: budget}
+	return &entryScan{pt: pt, kind: kind, branches: matching.Branches, descending: descending, span: span, budget: budget}
 }
 
 // count counts entries as far as the budget reaches. If there are more entries, next is the last counted entry.
@@ -82,7 +75,7 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 				return false
 			}
 			s.budget.Spend(size)
-			hits = append(hits, hit{index.Key(entry), position, size})
+			hits = append(hits, hit{pt: s.pt, key: index.Key(entry), position: position, size: size})
 			taken++
 			return true
 		})
@@ -101,12 +94,7 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 	return hits, next, nil
 }
 
-func (s *entryScan) compare(a, b []byte) int {
-	if s.descending {
-		a, b = b, a
-	}
-	return bytes.Compare(a, b)
-}
+func (s *entryScan) compare(a, b []byte) int { return comparePositions(a, b, s.descending) }
 
 // each visits the entries of a branch, with the sizes of their rows, until visit returns false.
 func (s *entryScan) each(b *index.Branch, visit func(entry []byte, size int) bool) (stopped bool, err error) {

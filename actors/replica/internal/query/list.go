@@ -23,6 +23,9 @@ const (
 	bucketsMax = 100
 )
 
+// counted stands for any stored actor in a count, which decodes no row.
+var counted = &messages.ListedActor{}
+
 // listing builds a list of actors, in the order of their keys, from the rows in the store
 // and the effects of waiting entries.
 type listing struct {
@@ -41,27 +44,17 @@ type listing struct {
 
 // ListActors lists or counts the actors of a kind.
 func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Budget) (*messages.ActorList, error) {
-	return (&listing{pt: pt, ask: ask, budget: budget}).build()
-}
-
-// listForClient is ListActors without the workers of maps.
-func listForClient(env *shared.Env, pt *apply.Partition, ask *messages.ListActors, descending bool) (*messages.ActorList, error) {
-	b := env.Cfg.Behaviors[ask.GetKind()]
-	l := &listing{pt: pt, ask: ask, descending: descending, budget: env.Budget(), hidesWorkers: b != nil && b.Hints().Workflow != nil}
-	return l.build()
+	return (&listing{pt: pt, ask: ask, limit: pageSize(ask.GetLimit()), budget: budget}).build()
 }
 
 func (l *listing) build() (*messages.ActorList, error) {
 	pt, ask := l.pt, l.ask
-	l.limit = pageSize(ask.GetLimit())
 	l.list, l.over = &messages.ActorList{}, map[string]*messages.ListedActor{}
-	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
-		for _, t := range e.GetTurns() {
-			if t.GetOffset() == pt.Offset && t.GetState() != nil && l.wants(t) {
-				l.over[t.GetKey()] = listed(t)
-			}
+	for _, t := range pt.WaitingStates() {
+		if l.wants(t) {
+			l.over[t.GetKey()] = listed(t)
 		}
-	})
+	}
 	l.keys = slices.Sorted(maps.Keys(l.over))
 	scan := pt.ScanActors
 	if l.descending {
@@ -79,6 +72,19 @@ func (l *listing) build() (*messages.ActorList, error) {
 		l.list.NextAfter = ""
 	}
 	return l.list, nil
+}
+
+// portion is build for a merge.
+func (l *listing) portion() (*portion, error) {
+	list, err := l.build()
+	if err != nil {
+		return nil, err
+	}
+	p := &portion{hits: make([]hit, len(list.GetActors())), count: list.GetCount(), next: []byte(list.GetNextAfter())}
+	for i, a := range list.GetActors() {
+		p.hits[i] = hit{pt: l.pt, key: a.GetKey(), position: []byte(a.GetKey()), listed: a}
+	}
+	return p, nil
 }
 
 // pageSize applies the default and the maximum to the limit of a question.
@@ -108,7 +114,10 @@ func (l *listing) stored(key string, value []byte, damage error) error {
 	if len(l.keys) > 0 && l.keys[0] == key {
 		return l.addWaiting() // newer than the row
 	}
-	if damage != nil && !l.ask.GetCount() && !l.pt.Unrepaired(damage) {
+	if l.ask.GetCount() {
+		return l.add(key, counted, len(value))
+	}
+	if damage != nil && !l.pt.Unrepaired(damage) {
 		return damage // it is being repaired; otherwise the list has its key without a version
 	}
 	a, err := rows.ActorSummary(key, value)

@@ -1,50 +1,63 @@
 package query
 
 import (
-	"slices"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// lookup finds actors by their indexes.
+// lookup is one question that finds actors by an index.
 type lookup struct {
-	env    *shared.Env
-	state  *apply.State
-	master Master // may be nil
+	reader   *Reader
+	page     *messages.ReadPage
+	behavior *actors.Behavior
+	matching *index.Selection
+	left     *scanBudget
+	// summary may be nil.
+	summary *summary
 }
-
-// IndexCache keeps the committed row of an index once a lookup has found it ready. That row changes only if
-// the master drops the index, and then the cache is dropped too.
-type IndexCache struct{ ready *messages.IndexRow }
 
 // findActors lists or counts the actors that match a filter. If the index is not ready, the
 // answer has only its status.
-func (l lookup) findActors(pt *apply.Partition, page *messages.ReadPage) (*messages.FoundActors, error) {
+func (r *Reader) findActors(pt *apply.Partition, page *messages.ReadPage, left *scanBudget) (*messages.FoundActors, error) {
 	ask := page.GetFind()
-	b, err := behaviorOf(l.env, pt, ask.GetKind())
-	if err != nil {
-		return nil, err
+	b := r.env.Cfg.Behaviors[ask.GetKind()]
+	if b == nil {
+		return nil, noBehavior(pt, ask.GetKind())
 	}
 	matching, err := b.Select(ask, page.GetDescending())
 	if err != nil {
 		return nil, err
 	}
-	left := &lookupBudget{entries: l.env.Budget(), states: l.env.Budget(), bytes: l.env.Cfg.Limits.AnswerBytes}
-	found, err := l.findIn(pt, page, matching, left)
+	l := &lookup{reader: r, page: page, behavior: b, matching: matching, left: left}
+	if ask.GetMerge() == nil {
+		return l.findInEach(following(r.state, pt, ask.GetOthers()))
+	}
+	span := following(r.state, pt, ask.GetMerge().GetOthers())
+	if len(span) > 1 {
+		l.summary = r.summaries.prepare(ask.GetKind(), matching)
+	}
+	found, covered, err := l.findIn(span, ask.GetMerge().GetLimit())
+	if err != nil {
+		return nil, err
+	}
+	found.Merged = coverage(r.state, covered)
+	return found, nil
+}
+
+// findInEach returns a separate answer for each partition, as far as the budget reaches.
+func (l *lookup) findInEach(span []*apply.Partition) (*messages.FoundActors, error) {
+	limit := l.page.GetFind().GetLimit()
+	found, _, err := l.findIn(span[:1], limit)
 	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	others := l.state.Partitions()[pt.Offset+1:]
-	for _, other := range others[:min(uint64(len(others)), uint64(ask.GetOthers()))] {
-		if left.entries.Spent() || left.states.Spent() || left.bytes < 0 {
+	for i := 1; i < len(span); i++ {
+		if l.left.entries.Spent() || l.left.states.Spent() || l.left.bytes < 0 {
 			break
 		}
-		more, err := l.findIn(other, page, matching, left)
+		more, _, err := l.findIn(span[i:i+1], limit)
 		if err != nil || !more.GetIndex().GetReady() {
 			return found, err
 		}
@@ -54,122 +67,74 @@ func (l lookup) findActors(pt *apply.Partition, page *messages.ReadPage) (*messa
 	return found, nil
 }
 
-// lookupBudget limits what one question reads, and the size of its answer.
-type lookupBudget struct {
-	entries, states *shared.Budget
-	bytes           int
+// findIn returns one answer for the first covered partitions of a span.
+func (l *lookup) findIn(span []*apply.Partition, limit uint32) (found *messages.FoundActors, covered int, err error) {
+	status, err := l.status(span[0])
+	if err != nil || !status.GetReady() {
+		return &messages.FoundActors{Index: status}, 1, err
+	}
+	m := merge{env: l.reader.env, budget: l.left.entries, descending: l.page.GetDescending(), limit: pageSize(limit)}
+	m.read = func(pt *apply.Partition, limit int) (*portion, error) {
+		if pt != span[0] {
+			if other, err := l.status(pt); err != nil || !other.GetReady() {
+				return nil, err
+			}
+		}
+		return l.read(pt, limit)
+	}
+	all, covered, err := m.run(span, l.summary.candidates(span, l.matching))
+	if err != nil {
+		return nil, 0, err
+	}
+	found = &messages.FoundActors{Index: status, Count: all.count, Next: all.next}
+	return found, covered, l.addActors(found, all.hits, covered)
 }
 
-// findIn returns the answer of one partition.
-func (l lookup) findIn(
-	pt *apply.Partition, page *messages.ReadPage, matching *index.Selection, left *lookupBudget,
-) (found *messages.FoundActors, err error) {
-	ask := page.GetFind()
-	found = &messages.FoundActors{}
-	found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index)
-	if err != nil || !found.GetIndex().GetReady() {
-		return found, err
+// status returns the status of the lookup's index in a partition.
+func (l *lookup) status(pt *apply.Partition) (*messages.IndexStatus, error) {
+	if l.summary != nil && l.summary.parts[pt.Offset].status != nil {
+		return l.summary.parts[pt.Offset].status, nil
 	}
-	scan := newEntryScan(pt, ask.GetKind(), matching, page.GetDescending(), left.entries)
+	return l.reader.declaredIndex(pt, l.page.GetFind().GetKind(), l.matching.Index)
+}
+
+// read returns the first matches in a partition, or their count.
+func (l *lookup) read(pt *apply.Partition, limit int) (p *portion, err error) {
+	ask := l.page.GetFind()
+	scan := newEntryScan(pt, ask.GetKind(), l.matching, l.page.GetDescending(), l.left.entries)
+	p = &portion{}
 	if ask.GetCount() {
-		found.Count, found.Next, err = scan.count()
-		return found, err
+		p.count, p.next, err = scan.count()
+	} else {
+		p.hits, p.next, err = scan.first(limit)
 	}
-	// States are read after the scan: a store need not allow reads during one.
-	hits, next, err := scan.first(pageSize(ask.GetLimit()))
-	if err != nil {
-		return nil, err
-	}
-	states := newPageStates(page, l.env.Cfg.Behaviors[ask.GetKind()])
+	return p, err
+}
+
+// addActors reads the rows of the hits. It follows the scans, because a store need not allow reads during one.
+func (l *lookup) addActors(found *messages.FoundActors, hits []hit, covered int) error {
+	states := newPageStates(l.page, l.behavior, covered)
 	for i, h := range hits {
-		if i > 0 && (left.states.Spent() || left.bytes < 0) {
-			next = hits[i-1].position
+		if i > 0 && (l.left.states.Spent() || l.left.bytes < 0) {
+			found.Next = hits[i-1].position
 			break
 		}
-		row, err := pt.Actor(actors.ActorID{Kind: ask.GetKind(), Key: h.key})
-		if err != nil && (page.GetStates() || !pt.Unrepaired(err)) {
-			return nil, err
+		row, err := h.pt.Actor(actors.ActorID{Kind: l.page.GetFind().GetKind(), Key: h.key})
+		if err != nil && (l.page.GetStates() || !h.pt.Unrepaired(err)) {
+			return err
 		}
 		a := &messages.ListedActor{
 			Key: h.key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),
 		}
 		if err == nil {
-			a.Values = matching.Index.Values(row.GetState())
+			a.Values = l.matching.Index.Values(row.GetState())
 		}
 		if states.fits(a) {
 			states.add(a, row)
 		}
-		left.states.Spend(len(row.GetState()))
-		left.bytes -= 2*h.size + len(a.GetState())
+		l.left.states.Spend(len(row.GetState()))
+		l.left.bytes -= 2*h.size + len(a.GetState())
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: h.position, Actor: a})
 	}
-	found.Next = next
-	return found, nil
-}
-
-// declaredIndex returns the status of an index that this program declares.
-func (l lookup) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (*messages.IndexStatus, error) {
-	stored, err := l.indexRow(pt, kind, x.ID)
-	if err != nil {
-		return nil, err
-	}
-	if stored != nil {
-		status := indexStatus(x.ID, stored)
-		status.Name, status.Declared = x.Name, true
-		return status, nil
-	}
-	// A kind without actors has no IndexRows, and nothing to build.
-	first, err := ListActors(pt, &messages.ListActors{Kind: kind, Limit: 1}, l.env.Budget())
-	empty := len(first.GetActors()) == 0 && !first.GetMore()
-	return &messages.IndexStatus{
-		Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesIndex(x),
-	}, err
-}
-
-// indexRow returns the committed row of an index; nil: there is none.
-func (l lookup) indexRow(pt *apply.Partition, kind string, id uint64) (*messages.IndexRow, error) {
-	var cache *IndexCache
-	if l.master != nil {
-		cache = l.master.IndexCache(pt, kind, id)
-	}
-	if cache != nil && cache.ready != nil {
-		return cache.ready, nil
-	}
-	stored, err := pt.IndexRows(rows.IndexKey(kind, id))
-	if err != nil || len(stored) == 0 {
-		return nil, err
-	}
-	if cache != nil && stored[0].GetReady() {
-		cache.ready = stored[0]
-	}
-	return stored[0], nil
-}
-
-func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {
-	return &messages.IndexStatus{
-		Id: id, Name: row.GetName(), Ready: row.GetReady(), Built: row.GetBuilt(),
-		Total: max(row.GetTotal(), row.GetBuilt()),
-	}
-}
-
-// listIndexes returns the status of the declared and the stored indexes of a kind.
-func (l lookup) listIndexes(pt *apply.Partition, kind string) (*messages.IndexList, error) {
-	list := &messages.IndexList{}
-	if b := l.env.Cfg.Behaviors[kind]; b != nil {
-		for _, x := range b.Indexes() {
-			status, err := l.declaredIndex(pt, kind, x)
-			if err != nil {
-				return nil, err
-			}
-			list.Indexes = append(list.Indexes, status)
-		}
-	}
-	stored, err := pt.IndexRows(rows.IndexPrefix(kind))
-	for _, row := range stored {
-		id := index.ID(row.GetFields())
-		if !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetId() == id }) {
-			list.Indexes = append(list.Indexes, indexStatus(id, row))
-		}
-	}
-	return list, err
+	return nil
 }

@@ -39,13 +39,17 @@ type table struct {
 	rng     *rand.Rand
 	x       *index.Index
 	records map[string]record
+	// others is the number of further partitions with actors.
+	others uint32
 }
+
+func (tb *table) offsetOf(key string) uint32 { return uint32(key[0]-'0') % (tb.others + 1) }
 
 func newTable(t *testing.T, seed uint64, limits shared.Limits) *table {
 	b := actors.Define("k", actors.Version(2), actors.Index(indexedFields[0], indexedFields[1:]...),
 		actors.On(actors.NewCommand[*messages.Reply, *messages.Reply]("k", "Set"),
 			func(*actors.Tx[*messages.Reply], *messages.Reply) (*messages.Reply, error) { return nil, nil }))
-	tb := &table{newFixture(t, limits), rand.New(rand.NewPCG(seed, 0)), b.Indexes()[0], map[string]record{}}
+	tb := &table{newFixture(t, limits), rand.New(rand.NewPCG(seed, 0)), b.Indexes()[0], map[string]record{}, 0}
 	tb.env.Cfg.Behaviors = map[string]*actors.Behavior{"k": b}
 	ready, _ := proto.Marshal(&messages.IndexRow{Kind: "k", Fields: tb.x.Fields, Ready: true})
 	tb.commitIndexed([]*messages.IndexChange{{Key: rows.IndexKey("k", tb.x.ID), Value: ready}})
@@ -58,6 +62,7 @@ func (tb *table) set(key string, values *[3]int) {
 	change := func(operation messages.IndexOperation, row *messages.ActorRow) {
 		changes = append(changes, &messages.IndexChange{
 			Operation: operation, Key: rows.IndexEntryKey("k", index.Entry(tb.x.ID, tb.x.Fields, key, row.GetState())),
+			Offset: tb.offsetOf(key),
 		})
 	}
 	before := tb.records[key].row
@@ -76,6 +81,7 @@ func (tb *table) set(key string, values *[3]int) {
 		}
 		change(apply.IndexPut, tb.records[key].row)
 	}
+	turn.Offset = tb.offsetOf(key)
 	tb.commitIndexed(changes, turn)
 }
 

@@ -63,6 +63,11 @@ func Name(q *messages.Question) string {
 	return "unknown question"
 }
 
+// IsScan reports whether a question is a list or a lookup.
+func IsScan(q *messages.Question) bool {
+	return q.GetList() != nil || q.GetFind() != nil || q.GetPage() != nil
+}
+
 // Check validates a question.
 func Check(q *messages.Question) error {
 	switch q := q.GetQuestion().(type) {

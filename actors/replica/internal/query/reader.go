@@ -49,6 +49,8 @@ type Reader struct {
 	feeds   feedReads
 	stale   staleReads
 	readers staleReaders
+
+	summaries summaries
 }
 
 // New returns the Reader of a replica. run configures the activations that run its queries.
@@ -58,6 +60,7 @@ func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reade
 	r.feeds = feedReads{env: env, state: state}
 	r.stale = staleReads{env: env, log: log, age: stateAge{env: env, state: state, log: log}}
 	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now}
+	r.summaries = summaries{env: env, state: state, log: log, status: r.declaredIndex}
 	return r
 }
 
@@ -67,6 +70,7 @@ func (r *Reader) SetMaster(m Master) {
 	if m == nil {
 		r.events.drop(false)
 		r.feeds.drop()
+		r.summaries.dropAll()
 	}
 }
 
@@ -130,17 +134,10 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	var answer proto.Message
 	var err error
 	switch {
-	case q.GetList() != nil:
-		answer, err = listForClient(r.env, pt, q.GetList(), false)
-	case q.GetFind() != nil:
-		answer, err = lookup{r.env, r.state, r.master}.findActors(pt,
-			&messages.ReadPage{Selection: &messages.ReadPage_Find{Find: q.GetFind()}})
-	case q.GetPage().GetList() != nil:
-		answer, err = listPage(r.env, pt, q.GetPage())
-	case q.GetPage().GetFind() != nil:
-		answer, err = lookup{r.env, r.state, r.master}.findActors(pt, q.GetPage())
+	case IsScan(q):
+		answer, err = r.scan(pt, q)
 	case q.GetIndexes() != nil:
-		answer, err = lookup{r.env, r.state, r.master}.listIndexes(pt, q.GetIndexes().GetKind())
+		answer, err = r.listIndexes(pt, q.GetIndexes().GetKind())
 	case q.GetErasures() != nil:
 		answer = r.state.Erasures(pt)
 	case q.GetRead() != nil:
@@ -166,6 +163,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 
 // Applied is called after entries were applied.
 func (r *Reader) Applied() {
+	r.summaries.catchUp()
 	r.readers.applied()
 	if len(r.stale.waiting) > 0 {
 		r.env.Wake()
@@ -178,15 +176,20 @@ func (r *Reader) RowsWritten() { r.feeds.answerReady() }
 
 // RowsReplaced is called after a snapshot has replaced all rows.
 func (r *Reader) RowsReplaced() {
+	r.summaries.dropAll()
 	r.readers.dropAll()
 	r.events.applied()
 }
 
 // RowsRestored is called after a step of a restore, which changes actors without turns.
-func (r *Reader) RowsRestored() { r.readers.dropAll() }
+func (r *Reader) RowsRestored() {
+	r.summaries.dropAll()
+	r.readers.dropAll()
+}
 
 // Shrunk is called after a split. All watches start again, in the group that has their partition now.
 func (r *Reader) Shrunk() {
+	r.summaries.dropAll()
 	r.events.drop(true)
 	r.feeds.drop()
 	r.readers.dropAll()
@@ -199,6 +202,7 @@ func (r *Reader) Tick() {
 	r.stale.ticked()
 	r.events.ticked()
 	r.feeds.ticked()
+	r.summaries.ticked()
 }
 
 // Watching reports whether a watch waits for events, or a feed for changes.
@@ -209,6 +213,7 @@ func (r *Reader) Reading() bool { return len(r.stale.waiting) > 0 || r.stale.age
 
 // Stop redirects all waiting requests.
 func (r *Reader) Stop() {
+	r.summaries.dropAll()
 	r.readers.dropAll()
 	for _, rd := range r.stale.waiting {
 		r.stale.notMaster(rd)

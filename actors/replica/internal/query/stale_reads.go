@@ -179,6 +179,8 @@ func (r *Reader) Work() {
 		case r.state.Applied < rd.req.Call.GetMinIndex():
 			// The entry arrives with the log, so a check would not help.
 			s.waiting = append(s.waiting, rd)
+		case IsScan(rd.req.Call.GetQuestion()) && !r.env.MayScan():
+			s.waiting = append(s.waiting, rd)
 		default:
 			r.runStale(rd)
 		}

@@ -33,6 +33,8 @@ type Node struct {
 	*Totals
 	// Throttle limits the replicas' background work.
 	Throttle Throttle
+	// Scans paces their lists and lookups.
+	Scans Scans
 }
 
 // defaultTaskHandover outlasts most calls to other systems, and still lets a deploy finish.
@@ -124,6 +126,9 @@ type Env struct {
 	Woken bool
 	// Repairs maps the first key of each damaged row or range of the replica to its repair.
 	Repairs map[string]*Repair
+
+	// lastScan is the number of the replica's newest scan; see Scans.
+	lastScan uint64
 }
 
 // NewEnv returns the environment of a replica.
