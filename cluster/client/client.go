@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -41,6 +42,10 @@ type Client struct {
 	epoch time.Time
 
 	cluster
+	// directory asks the partitions, and remembers their groups.
+	directory *directory.Reader
+	// lists is a semaphore; see listsMax.
+	lists chan struct{}
 
 	// settling counts the readers that process replies; see cork.
 	settling atomic.Int32
@@ -115,11 +120,13 @@ func newClient(opts []Option) *Client {
 		opts:   options{logger: slog.New(slog.DiscardHandler), timeout: defaultTimeout},
 		epoch:  time.Now(),
 		byNode: make(map[string]*peer),
+		lists:  make(chan struct{}, listsMax),
 		ready:  make(chan struct{}),
 
 		rejected: make(chan *actors.Error, 1),
 		wake:     make(chan struct{}, 1),
 	}
+	c.directory = &directory.Reader{Ask: c.ask, Submit: c.submitScan, Partitions: c.partitions.Load}
 	for _, o := range opts {
 		o(&c.opts)
 	}

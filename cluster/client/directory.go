@@ -15,17 +15,55 @@ import (
 // belongs to a cluster.
 const readyInterval = 20 * time.Millisecond
 
+// countTimeout limits a count whose context has no deadline. A count reads every match, so the client's timeout applies
+// to each of its questions instead.
+const countTimeout = time.Hour
+
+// listsMax limits the lists and lookups in progress. Each has a question for every group, and
+// the client's calls wait behind those on all links.
+const listsMax = 128
+
 // ListActors implements [actors.Directory].
 func (c *Client) ListActors(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) {
 	reader, left, err := c.reader(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if _, limited := ctx.Deadline(); q.CountOnly && !limited {
+		left = max(left, countTimeout)
+	}
+	// Counts would keep their places for long, and stale lists must not wait for lists that need a master.
+	if !q.CountOnly && q.MaxLag <= 0 {
+		left, err = c.enterList(ctx, left)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { <-c.lists }()
+	}
 	list, err := reader.Page(ctx, q, directory.FreshnessOf(q), left)
 	if err != nil {
 		return nil, withCause(ctx, err)
 	}
 	return &list.ListPage, nil
+}
+
+// enterList takes a place in c.lists, and returns the rest of a timeout.
+func (c *Client) enterList(ctx context.Context, timeout time.Duration) (left time.Duration, err error) {
+	select {
+	case c.lists <- struct{}{}:
+		return timeout, nil
+	default:
+	}
+	deadline := time.Now().Add(timeout)
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case c.lists <- struct{}{}:
+		return time.Until(deadline), nil
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+	return 0, withCause(ctx, &actors.Error{Code: actors.CodeUnavailable, Message: "the list ended behind other lists of this client"})
 }
 
 // Indexes returns the indexes of a kind, with the progress of their builds.
@@ -40,15 +78,11 @@ func (c *Client) Indexes(ctx context.Context, kind string) ([]directory.Index, e
 
 // CountActors implements [actors.Directory].
 func (c *Client) CountActors(ctx context.Context, kind, prefix string) (uint64, error) {
-	reader, left, err := c.reader(ctx)
+	page, err := c.ListActors(ctx, actors.ListQuery{Kind: kind, Prefix: prefix, CountOnly: true})
 	if err != nil {
 		return 0, err
 	}
-	list, err := reader.List(ctx, &messages.ListActors{Kind: kind, Prefix: prefix, Count: true}, directory.Freshness{}, left)
-	if err != nil {
-		return 0, withCause(ctx, err)
-	}
-	return list.Count, nil
+	return page.Total, nil
 }
 
 // ReadActor implements [actors.Directory].
@@ -109,7 +143,8 @@ func (c *Client) WatchEvents(ctx context.Context, kind, key string, from actors.
 		}
 		if err == nil {
 			request := directory.WatchRequest{Kind: kind, Key: key, From: from, Patient: true}
-			err = c.newReader().Watch(ctx, request, func(i *directory.WatchItem) error {
+			reader := &directory.Reader{Ask: c.ask, Partitions: c.partitions.Load}
+			err = reader.Watch(ctx, request, func(i *directory.WatchItem) error {
 				if (i.Event != nil || i.Gap) && !yield(eventOf(i), nil) {
 					return errStopped
 				}
@@ -134,20 +169,19 @@ func eventOf(i *directory.WatchItem) actors.Event {
 	return event
 }
 
-func (c *Client) newReader() *directory.Reader {
-	return &directory.Reader{Ask: c.ask, Partitions: c.partitions.Load}
-}
-
-// reader returns a reader for one request, and the time left for it, once the number of
+// reader returns the reader, and the time left for one request, once the number of
 // partitions is known.
 func (c *Client) reader(ctx context.Context) (*directory.Reader, time.Duration, error) {
 	left := c.opts.timeout
 	if deadline, ok := ctx.Deadline(); ok {
 		left = time.Until(deadline)
 	}
+	if c.partitions.Load() != 0 {
+		return c.directory, left, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, left)
 	defer cancel()
-	return c.newReader(), left, c.awaitReady(ctx)
+	return c.directory, left, c.awaitReady(ctx)
 }
 
 // ask sends a question to a partition, with retries.

@@ -172,7 +172,7 @@ func (n *fakeNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 		default:
 			copied := &messages.Reply{
 				Id: c.GetId(), Code: r.GetCode(), Message: r.GetMessage(), MasterNode: r.GetMasterNode(),
-				RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(),
+				RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(), Payload: r.GetPayload(), Index: r.GetIndex(),
 			}
 			done(copied)
 			return

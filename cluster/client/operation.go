@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,8 @@ type operation struct {
 	done      func(*messages.Reply)
 	deadline  int64
 	partition uint64
+	// caller is set if no goroutine waits for the call. Once it ends, no further attempt is made.
+	caller context.Context
 	// placed means that partition is set.
 	placed bool
 	// poll means that the call is the poll of a live query.
@@ -85,6 +88,10 @@ func (c *Client) dispatch(op *operation) {
 	}
 	if op.deadline <= now {
 		c.expire(op, reasonTimeout)
+		return
+	}
+	if op.caller != nil && op.caller.Err() != nil {
+		c.expire(op, reasonOf(op.caller))
 		return
 	}
 	if !op.placed && !c.place(op) {

@@ -22,12 +22,14 @@ type Reader struct {
 	// Ask sends one question and waits for its reply, which is never nil.
 	Ask func(ctx context.Context, c *messages.Call) *messages.Reply
 	// Submit is optional. It is like Ask, but returns immediately and calls done once, which does
-	// not block. Without it, a watch needs a goroutine for each partition.
+	// not block. Without it, watches and lists need a goroutine for each question.
 	Submit func(ctx context.Context, c *messages.Call, done func(*messages.Reply))
 	// Partitions returns the number of partitions; 0 while it is unknown.
 	Partitions func() uint32
 	// Budget limits the memory of all watches together; nil: only each single watch is limited.
 	Budget *sched.Budget
+
+	groups groupEnds
 }
 
 // Freshness limits how old the state of an answer may be. With the zero value, the answer

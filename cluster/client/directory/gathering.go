@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
@@ -15,28 +16,32 @@ import (
 // gathering collects one page from all partitions. An actor's position is its place in the index;
 // in a list without a filter, its key.
 type gathering struct {
-	question pageQuestion
-	after    []byte
-	limit    int
-	// parts[i] belongs to partition i+1.
-	parts []part
+	question   pageQuestion
+	after      []byte
+	limit      int
+	partitions int
+	parts      []*part
+	// count is the sum of the answers so far, lag their largest lag, and answered the time of the newest one.
+	count    uint64
+	lag      uint32
+	answered time.Time
 }
 
-// part is the first actors of one partition.
+// part is the first actors of some partitions after a position.
 type part struct {
-	// found is nil until the partition is read.
+	portion
+	// reply is set from its arrival until it is decoded.
+	reply *messages.Reply
+	// found is nil until the part is read.
 	found *messages.FoundActors
-	lag   uint32
-	// size and stateBytes limit the actors and the states to read.
-	size, stateBytes int
 }
 
-func (g *gathering) run(ctx context.Context, cancel func()) (*Listing, error) {
-	found, err := g.collect(ctx, cancel)
+func (g *gathering) run(ctx context.Context) (*Listing, error) {
+	found, err := g.collect(ctx)
 	// During a rolling upgrade, nodes may prefer different indexes. All may have one of them.
 	for ids := g.alternatives(); errors.Is(err, ErrIndexNotReady) && len(ids) > 0; ids = ids[1:] {
 		g.after = index.Prefix(ids[0])
-		found, err = g.collect(ctx, cancel)
+		found, err = g.collect(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -44,64 +49,31 @@ func (g *gathering) run(ctx context.Context, cancel func()) (*Listing, error) {
 	return g.listing(found), nil
 }
 
-// collect returns at least the actors of the page, in order. Keys are hashed, so a partition seldom has much
-// more than its share of the actors and their states. A partition that may have more is read again.
-func (g *gathering) collect(ctx context.Context, cancel func()) (found []*messages.FoundActor, err error) {
-	n := len(g.parts)
-	for i := range g.parts {
-		g.parts[i] = part{size: min(g.limit, 2*g.limit/n+4), stateBytes: min(actors.PageBytesMax, 2*actors.PageBytesMax/n)}
-	}
-	if g.question.filters() {
-		runs := (n + runLength - 1) / runLength
-		if err := eachPartition(uint64(runs), func(i uint64) error { return g.readRun(ctx, int(i)*runLength) }, cancel); err != nil {
-			return nil, err
-		}
-	}
-	var open []int
-	for i, p := range g.parts {
-		if p.found == nil {
-			open = append(open, i)
-		}
+// collect returns at least the actors of the page, in order. Keys are hashed, so a group seldom has much
+// more than its share of the actors and their states. A group that may have more is asked again.
+func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error) {
+	g.parts, g.count = nil, 0
+	stateBytes := min(actors.PageBytesMax, 2*actors.PageBytesMax/g.partitions)
+	for _, s := range g.question.reader.groups.spans(uint64(g.partitions)) {
+		g.parts = append(g.parts, &part{portion: portion{span: s, after: g.after, each: g.share(1), stateBytes: stateBytes}})
 	}
 	for {
-		if err := eachPartition(uint64(len(open)), func(i uint64) error { return g.read(ctx, open[i]) }, cancel); err != nil {
+		if err := g.readAll(ctx); err != nil {
 			return nil, err
 		}
-		found, err = g.merge()
+		found, err := g.merge()
 		if err != nil {
 			return nil, err
 		}
-		open, err = g.widen(found)
-		if len(open) == 0 {
+		if open, err := g.widen(found); !open {
 			return found, err
 		}
 	}
 }
 
-// runLength is the most partitions that answer one question.
-const runLength = 32
-
-// readRun reads consecutive parts, with one question for the partitions that share a log. It leaves out
-// partitions with logs of their own, which are better asked in parallel, and unfinished answers.
-func (g *gathering) readRun(ctx context.Context, i int) error {
-	for end := min(i+runLength, len(g.parts)); i < end; {
-		size := g.parts[i].size
-		answer, lag, err := g.question.ask(ctx, uint64(i+1), portion{g.after, size, g.parts[i].stateBytes, end - i - 1})
-		if err != nil {
-			return err
-		}
-		for _, found := range slices.Insert(answer.GetOthers(), 0, answer) {
-			if i < end && (len(found.GetNext()) == 0 || len(found.GetActors()) >= size) {
-				g.parts[i].found, g.parts[i].lag = found, lag
-				found.Index = answer.GetIndex()
-			}
-			i++
-		}
-		if len(answer.GetOthers()) == 0 {
-			break
-		}
-	}
-	return nil
+// share returns how many actors to request from a number of partitions.
+func (g *gathering) share(partitions int) int {
+	return min(g.limit, 2*g.limit*partitions/g.partitions+4)
 }
 
 // alternatives returns the indexes that the partitions chose for a first page, if they differ.
@@ -118,27 +90,23 @@ func (g *gathering) alternatives() []uint64 {
 	return ids
 }
 
-// widen raises the limits of the parts that may lack actors or states of the page, and returns them.
-func (g *gathering) widen(found []*messages.FoundActor) (open []int, err error) {
+// widen plans further reads where parts may lack actors or states of the page, and reports whether there are any.
+func (g *gathering) widen(found []*messages.FoundActor) (open bool, err error) {
 	var last []byte // nil if the page has room for more
 	if n, full := g.cut(found); full {
 		last = found[n-1].GetPosition()
 	}
-	for i := range g.parts {
-		p := &g.parts[i]
+	for _, p := range g.parts {
 		next := p.found.GetNext()
-		before := *p
-		if len(next) > 0 && (last == nil || g.compare(next, last) < 0) {
-			p.size = g.limit
-		}
-		if need, missing := g.statesOnPage(p, last); missing {
-			if need <= p.stateBytes {
-				return nil, bug(uint64(i+1), "omits states that it has room for")
-			}
+		switch need, missing := g.statesOnPage(p, last); {
+		case missing && need <= p.stateBytes:
+			return false, bug(p.first, "omits states that it has room for")
+		case missing:
 			p.stateBytes = max(need, min(2*need, actors.PageBytesMax)) // they may grow meanwhile
-		}
-		if *p != before {
-			open = append(open, i)
+			p.found, open = nil, true
+		case len(next) > 0 && (last == nil || g.compare(next, last) < 0):
+			g.parts = append(g.parts, &part{portion: portion{span: p.span, after: next, each: g.limit, stateBytes: p.stateBytes}})
+			p.found.Next, open = nil, true
 		}
 	}
 	return open, nil
@@ -155,33 +123,6 @@ func (g *gathering) statesOnPage(p *part, last []byte) (size int, missing bool) 
 		missing = missing || uint64(len(a.GetState())) != a.GetStateBytes()
 	}
 	return size, missing
-}
-
-// read replaces a part with the first actors of its partition.
-func (g *gathering) read(ctx context.Context, i int) error {
-	p, partition := &g.parts[i], uint64(i+1)
-	p.found = &messages.FoundActors{}
-	for want := (portion{after: g.after, size: p.size, stateBytes: p.stateBytes}); ; want.after = p.found.GetNext() {
-		answer, lag, err := g.question.ask(ctx, partition, want)
-		if err != nil {
-			return err
-		}
-		p.lag = max(p.lag, lag)
-		p.found.Index = answer.GetIndex()
-		p.found.Next = answer.GetNext()
-		p.found.Count += answer.GetCount()
-		p.found.Actors = append(p.found.Actors, answer.GetActors()...)
-		for _, f := range answer.GetActors() {
-			want.size--
-			want.stateBytes -= len(f.GetActor().GetState())
-		}
-		if len(answer.GetNext()) == 0 || want.size <= 0 {
-			return nil
-		}
-		if bytes.Equal(answer.GetNext(), want.after) {
-			return bug(partition, "makes no progress")
-		}
-	}
 }
 
 func bug(partition uint64, what string) error {
@@ -201,11 +142,24 @@ func (g *gathering) merge() ([]*messages.FoundActor, error) {
 	}
 	if g.question.filters() {
 		if x := summarize(g.question.page.GetFind().GetKind(), statuses, len(g.parts)); x.State != IndexReady {
-			return nil, x.notReady()
+			return nil, g.notReady()
 		}
 	}
 	slices.SortFunc(found, func(a, b *messages.FoundActor) int { return g.compare(a.GetPosition(), b.GetPosition()) })
 	return found, nil
+}
+
+// notReady returns the error for an index that is not ready. For the progress of a build, the first partition of an
+// answer stands for all of them.
+func (g *gathering) notReady() error {
+	var statuses []*messages.IndexStatus
+	for _, p := range g.parts {
+		for range p.size() {
+			statuses = append(statuses, p.found.GetIndex())
+		}
+	}
+	x := summarize(g.question.page.GetFind().GetKind(), statuses, len(statuses))
+	return x.notReady()
 }
 
 func (g *gathering) compare(a, b []byte) int {
@@ -228,12 +182,10 @@ func (g *gathering) cut(found []*messages.FoundActor) (n int, full bool) {
 }
 
 func (g *gathering) listing(found []*messages.FoundActor) *Listing {
-	list := &Listing{Index: g.parts[0].found.GetIndex().GetName()}
+	list := &Listing{Index: g.parts[0].found.GetIndex().GetName(), Count: g.count, LagMillis: g.lag}
 	n, _ := g.cut(found)
 	more := len(found) > n
 	for _, p := range g.parts {
-		list.Count += p.found.GetCount()
-		list.LagMillis = max(list.LagMillis, p.lag)
 		more = more || len(p.found.GetNext()) > 0
 	}
 	list.Total = list.Count

@@ -53,7 +53,7 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 	if partitions == 0 {
 		return nil, NoCluster()
 	}
-	g := &gathering{question: pageQuestion{r, page, fresh, timeout}, parts: make([]part, partitions)}
+	g := &gathering{question: pageQuestion{r, page, fresh, timeout, began.Add(timeout)}, partitions: int(partitions)}
 	if find := page.GetFind(); find != nil {
 		g.after = find.GetAfter()
 		g.limit = int(find.GetLimit())
@@ -61,9 +61,7 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 		g.after = []byte(page.GetList().GetAfter())
 		g.limit = int(page.GetList().GetLimit())
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
-	defer cancel()
-	list, err := g.run(ctx, cancel)
+	list, err := g.run(ctx)
 	if err != nil {
 		return nil, err
 	}

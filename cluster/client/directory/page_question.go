@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,64 +16,99 @@ import (
 
 // pageQuestion asks partitions for their portions of one page.
 type pageQuestion struct {
-	reader  *Reader
-	page    *messages.ReadPage
-	fresh   Freshness
-	timeout time.Duration
+	reader *Reader
+	page   *messages.ReadPage
+	fresh  Freshness
+	// timeout is that of the whole page, and ends at the deadline.
+	timeout  time.Duration
+	deadline time.Time
 }
 
 // portion is what one question asks for.
 type portion struct {
-	after            []byte
-	size, stateBytes int
-	// others is how many of the following partitions may answer a lookup too.
-	others int
+	span
+	after []byte
+	// each limits the actors of each partition on an older node, and stateBytes the states of each partition.
+	each, stateBytes int
+}
+
+func (q *pageQuestion) counts() bool {
+	return q.page.GetFind().GetCount() || q.page.GetList().GetCount()
 }
 
 func (q *pageQuestion) filters() bool { return q.page.GetFind() != nil }
 
-// ask returns the answer of a partition, in the form of a lookup's, and its lag.
-func (q *pageQuestion) ask(ctx context.Context, partition uint64, want portion) (*messages.FoundActors, uint32, error) {
-	found, list := &messages.FoundActors{}, &messages.ActorList{}
-	var answer proto.Message = list
+// submit asks for up to limit actors of a portion.
+func (q *pageQuestion) submit(ctx context.Context, want portion, limit int, done func(*messages.Reply)) {
+	left := time.Until(q.deadline)
+	if left < 0 {
+		done(&messages.Reply{Code: actors.CodeUnavailable, Message: "the list timed out before it had read all partitions"})
+		return
+	}
+	q.reader.submit(ctx, callOf(want.first, q.message(want, limit), q.fresh, left), done)
+}
+
+// decode returns the answer for a portion, in the form of a lookup's.
+func (q *pageQuestion) decode(want portion, reply *messages.Reply) (*messages.FoundActors, error) {
+	partition := want.first
+	found := &messages.FoundActors{}
+	var err error
 	if q.filters() {
-		answer = found
+		err = decode(reply, partition, found)
+	} else {
+		err = decodeList(reply, partition, found)
 	}
-	question := q.message(want)
-	reply, err := q.reader.ask(ctx, partition, question, q.fresh, q.timeout, answer)
 	if err != nil {
-		return nil, 0, explainOlderNode(err, partition, question)
+		return nil, explainOlderNode(err, partition, q.message(want, 0))
 	}
-	found.Count += list.GetCount()
+	if len(found.GetNext()) > 0 && bytes.Equal(found.GetNext(), want.after) {
+		return nil, bug(partition, "makes no progress")
+	}
+	return found, nil
+}
+
+// decodeList reads the answer to a list as that of a lookup.
+func decodeList(reply *messages.Reply, partition uint64, found *messages.FoundActors) error {
+	list := &messages.ActorList{}
+	if err := decode(reply, partition, list); err != nil {
+		return err
+	}
+	found.Count = list.GetCount()
+	found.Merged = list.GetMerged()
 	for _, a := range list.GetActors() {
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
 	}
 	if list.GetMore() {
 		found.Next = []byte(list.GetNextAfter())
 		if len(found.GetNext()) == 0 {
-			return nil, 0, bug(partition, "has more actors but no key to continue from")
+			return bug(partition, "has more actors but no key to continue from")
 		}
 	}
-	return found, reply.GetLagMs(), nil
+	return nil
 }
 
 // message returns the question for a portion. Without options, older nodes understand the question.
-func (q *pageQuestion) message(want portion) *messages.Question {
-	page := proto.CloneOf(q.page)
-	var plain *messages.Question
-	if find := page.GetFind(); find != nil {
-		find.After, find.Limit, find.Others = want.after, uint32(want.size), uint32(want.others)
-		plain = &messages.Question{Question: &messages.Question_Find{Find: find}}
+func (q *pageQuestion) message(want portion, limit int) *messages.Question {
+	page := &messages.ReadPage{Descending: q.page.GetDescending(), States: q.page.GetStates(), StateBytes: uint32(want.stateBytes)}
+	merge := &messages.MergePartitions{Others: uint32(want.size() - 1), Limit: uint32(limit)}
+	question := &messages.Question{}
+	if ask := q.page.GetFind(); ask != nil {
+		find := &messages.FindActors{
+			Kind: ask.GetKind(), Where: ask.GetWhere(), Count: ask.GetCount(),
+			After: want.after, Limit: uint32(want.each), Others: merge.GetOthers(), Merge: merge,
+		}
+		page.Selection = &messages.ReadPage_Find{Find: find}
+		question.Question = &messages.Question_Find{Find: find}
 	} else {
-		list := page.GetList()
-		list.After, list.Limit = string(want.after), uint32(want.size)
-		plain = &messages.Question{Question: &messages.Question_List{List: list}}
+		list := proto.CloneOf(q.page.GetList())
+		list.After, list.Limit, list.Merge = string(want.after), uint32(want.each), merge
+		page.Selection = &messages.ReadPage_List{List: list}
+		question.Question = &messages.Question_List{List: list}
 	}
-	if !page.GetDescending() && !page.GetStates() {
-		return plain
+	if page.GetDescending() || page.GetStates() {
+		question.Question = &messages.Question_Page{Page: page}
 	}
-	page.StateBytes = uint32(want.stateBytes)
-	return &messages.Question{Question: &messages.Question_Page{Page: page}}
+	return question
 }
 
 // explainOlderNode replaces the errors with which released versions reject a newer question or

@@ -169,6 +169,9 @@ func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string
 
 // readerWithout returns a reader to which some partitions appear empty.
 func (ls *Lists) readerWithout(partitions []uint64) *directory.Reader {
+	if len(partitions) == 0 {
+		return ls.Reader
+	}
 	return skipping(ls.Reader, func(partition uint64) bool { return slices.Contains(partitions, partition) })
 }
 
@@ -177,6 +180,9 @@ func skipping(r *directory.Reader, skips func(partition uint64) bool) *directory
 	return &directory.Reader{Partitions: r.Partitions, Ask: func(ctx context.Context, c *messages.Call) *messages.Reply {
 		if skips(c.GetPartition()) {
 			return &messages.Reply{Code: messages.Code_CODE_OK}
+		}
+		if list := cmp.Or(c.GetQuestion().GetList(), c.GetQuestion().GetPage().GetList()); list != nil {
+			list.Merge = nil // the answer could cover a skipped partition
 		}
 		return r.Ask(ctx, c)
 	}}

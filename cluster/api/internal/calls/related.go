@@ -14,7 +14,7 @@ import (
 
 // withRelated returns a reader whose actors come with their topics, watches, watchers and members.
 func withRelated(plain *directory.Reader) *directory.Reader {
-	reader := *plain
+	reader := directory.Reader{Partitions: plain.Partitions}
 	reader.Ask = func(ctx context.Context, c *messages.Call) *messages.Reply {
 		if read := c.GetQuestion().GetRead(); read != nil {
 			read.Related = true

@@ -18,7 +18,7 @@ const (
 	// Small reads have their own gate: watches that have caught up must not wait behind those that
 	// have not. A large read costs more, so fewer may run.
 	smallReadsMax, largeReadsMax = 32, 8
-	// listsMax also limits the requests whose lists are in progress. Each has up to 64 goroutines that ask partitions.
+	// listsMax also limits the requests whose lists are in progress. Each has up to 64 questions in flight.
 	listsMax = 64
 )
 
@@ -44,7 +44,7 @@ func NewQuestions(engine Engine, m *Metrics, handlers *Handlers) *Questions {
 // Reader returns a reader whose watches share a budget of watchBytes.
 func (qs *Questions) Reader(watchBytes int) *directory.Reader {
 	return &directory.Reader{
-		Ask: qs.ask, Submit: qs.submit, Budget: sched.NewBudget(watchBytes),
+		Ask: qs.ask, Submit: qs.submitCounted, Budget: sched.NewBudget(watchBytes),
 		Partitions: func() uint32 { return qs.engine.Route().GetPartitionCount() },
 	}
 }
@@ -132,6 +132,14 @@ func (qs *Questions) Submit(c *messages.Call, done func(*messages.Reply)) {
 		return
 	}
 	qs.submit(context.Background(), c, done)
+}
+
+// submitCounted is submit for a reader. The questions of a stale list count as stale reads; the polls of a watch don't.
+func (qs *Questions) submitCounted(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
+	if c.GetQuestion().GetWatch() == nil {
+		qs.metrics.CountStale(c)
+	}
+	qs.submit(ctx, c, done)
 }
 
 // submit is like ask, but does not wait. done must not block.
