@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,6 +36,9 @@ func Actors(env *cli.Env) *cobra.Command {
 		Long: `Lists the actors of a kind by key, one page at a time. Without a kind, counts
 the actors of every kind. This activates no actor.
 
+The table estimates kinds of a million actors or more. --count and the other
+formats are exact; without --timeout, a large count may take two minutes.
+
 --where selects actors by indexed fields (see 'ringmaster indexes'). It
 compares with =, !=, <, <=, >, >=, "in (a, b)" or "starts with", and joins
 conditions with "and". The index then decides the order.
@@ -57,6 +58,7 @@ conditions with "and". The index then decides the order.
 			if (descending || states) && (count || len(args) == 0) {
 				return exit.Errorf(exit.Usage, "--descending and --states need a list: give a kind, and leave out --count")
 			}
+			patient := !c.Flags().Changed("timeout") && v.Remote.Timeout == cli.ViewTimeout
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				query := url.Values{"prefix": {prefix}}
 				if len(where) > 0 {
@@ -65,11 +67,12 @@ conditions with "and". The index then decides the order.
 				if partial {
 					query.Set("partial", "true")
 				}
+				counts := &census{env: env, nodes: c, query: query, headers: v.Headers(maxLag), patient: patient}
 				switch {
 				case len(args) == 0:
-					return countKinds(ctx, env, c, query, v.Headers(maxLag))
+					return counts.ofKinds(ctx, v.PrintsTable(env) && !partial)
 				case count:
-					return countActors(ctx, env, c, args[0], query, v.Headers(maxLag))
+					return counts.ofKind(ctx, args[0])
 				}
 				// Older nodes reject these parameters, even with their default values.
 				if descending {
@@ -163,67 +166,4 @@ func listText(p *term.Page, list *apitypes.ListView) {
 	if list.Next != "" {
 		p.Linef("more actors: --after %s", term.Quote(list.Next))
 	}
-}
-
-func askCount(
-	ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string,
-) (apitypes.CountView, error) {
-	query.Set("count", "true")
-	return nodeapi.Ask[apitypes.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
-}
-
-func countActors(
-	ctx context.Context, env *cli.Env, c *nodeapi.Client, kind string, query url.Values, headers map[string]string,
-) (*cli.Result, error) {
-	n, err := askCount(ctx, c, kind, query, headers)
-	if err != nil {
-		return nil, withListHint(err, kind, query)
-	}
-	warnPartial(env, n.Lacks)
-	text := strconv.FormatUint(n.Count, 10)
-	return &cli.Result{Value: n, Text: func(p *term.Page) { p.Linef("%s", text) }, Names: cli.Name(text)}, nil
-}
-
-func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.Values, headers map[string]string) (*cli.Result, error) {
-	kinds, err := nodeapi.Get[apitypes.KindsView](ctx, c, "/v1/kinds")
-	if err != nil {
-		return nil, err
-	}
-	_, views, err := c.NodeViews(ctx)
-	if err != nil {
-		return nil, err
-	}
-	leftover := map[string]bool{}
-	for _, v := range views {
-		for _, kind := range v.LeftoverKinds {
-			leftover[kind] = true
-		}
-	}
-	for _, kind := range slices.Sorted(maps.Keys(leftover)) {
-		kinds.Kinds = append(kinds.Kinds, apitypes.KindView{Kind: kind})
-	}
-	counts := []apitypes.CountView{}
-	var names []string
-	var rows [][]string
-	for _, k := range kinds.Kinds {
-		n, err := askCount(ctx, c, k.Kind, query, headers)
-		if leftover[k.Kind] && nodeapi.IsFinal(err) {
-			continue // its last actor was just deleted, or the caller may not list it
-		}
-		if err != nil {
-			return nil, err
-		}
-		if leftover[k.Kind] {
-			env.Say("no node serves the kind %s; see 'ringmaster status'", k.Kind)
-		}
-		counts = append(counts, n)
-		names = append(names, k.Kind)
-		rows = append(rows, []string{k.Kind, strconv.FormatUint(n.Count, 10)})
-	}
-	if len(counts) > 0 {
-		warnPartial(env, counts[0].Lacks)
-	}
-	return &cli.Result{
-		Value: counts, Text: func(p *term.Page) { p.Table([]string{"KIND", "ACTORS"}, rows) }, Names: func() []string { return names },
-	}, nil
 }

@@ -53,6 +53,11 @@ func (v *View) Headers(maxLag time.Duration) map[string]string {
 	return h
 }
 
+// PrintsTable reports whether the view prints only the Text of its result.
+func (v *View) PrintsTable(env *Env) bool {
+	return (v.Out.Format == "table" || v.Out.Format == "wide") && (!v.watch || term.IsTerminal(env.Out))
+}
+
 // StaleRead is the header value that allows any replica to answer.
 func StaleRead(maxLag time.Duration) string {
 	return "stale; max-lag=" + maxLag.String()

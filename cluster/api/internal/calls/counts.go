@@ -25,8 +25,8 @@ import (
 const (
 	// sampleActors are enough for an estimate with a standard error of 1 %.
 	sampleActors = 10_000
-	// sampleActorsMax ends a sample even within a partition.
-	sampleActorsMax = 200_000
+	// sampleActorsMax ends a sample even within a partition. With 256 partitions, it allows an estimate of 64 million.
+	sampleActorsMax = 1_000_000
 	// A sample grows in waves of so many partitions. The first must show whether keys spread evenly.
 	waveMin, waveMax = 4, 64
 	// kindsMax limits the kinds that a request counts at a time.

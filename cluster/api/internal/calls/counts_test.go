@@ -48,7 +48,8 @@ func TestCountsReadABoundedSample(t *testing.T) {
 		{"a million", func(p int) int { return 3850 + p%2*110 }, apitypes.CountEstimate, 990_000, 1_010_000, 16_000},
 		{"thousands", func(int) int { return 100 }, apitypes.CountEstimate, 25_600, 25_600, 10_400},
 		{"one tag, first partition", only(1, 15_000), apitypes.CountMinimum, 15_000, 15_000, 15_000},
-		{"a billion", func(int) int { return 4_000_000 }, apitypes.CountMinimum, 200_000, 204_000, 204_000},
+		{"thirty million", func(int) int { return 117_000 }, apitypes.CountEstimate, 29_952_000, 29_952_000, 468_000},
+		{"a billion", func(int) int { return 4_000_000 }, apitypes.CountMinimum, 1_000_000, 1_004_000, 1_004_000},
 	} {
 		s := sampleOf(c.size)
 		count, precision, err := s.count(t.Context())

@@ -1,0 +1,45 @@
+package actorcmd
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+func TestLargeKindsAreEstimatedOrGetMoreTime(t *testing.T) {
+	// The node's exact count is the request's timeout in seconds.
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/status" {
+			fmt.Fprint(w, "{}")
+			return
+		}
+		timeout, _ := time.ParseDuration(r.Header.Get(apitypes.HeaderRequestTimeout))
+		size := `"count":29952000,"precision":"estimate"`
+		if r.FormValue("prefix") != "" {
+			size = `"count":5,"precision":"exact"`
+		}
+		fmt.Fprintf(w, `{"kinds":[{"kind":"user"}],"counts":[{"kind":"user",%s}],"count":%d}`, size, timeout/time.Second)
+	}))
+	defer node.Close()
+	for args, want := range map[string]string{
+		"":                          "about 30000000",
+		"-o json":                   "120",
+		"user --count":              "120",
+		"user --count --timeout 3s": "3",
+		"user --count --prefix a":   "3",
+	} {
+		var out strings.Builder
+		c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}})
+		c.SetArgs(append(strings.Fields(args), "--addr", node.Listener.Addr().String()))
+		if err := c.ExecuteContext(t.Context()); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("actors %s: got %q, %v; want %s", args, &out, err, want)
+		}
+	}
+}
