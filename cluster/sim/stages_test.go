@@ -23,6 +23,7 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"summary-misses-writes":     stageLookups,
 	"dirty-read":                stageDirtyRead,
 	"events-by-flush":           stageEvents,
+	"filter-starts-empty":       stageOldKeys,
 	"keep-speculation":          stageRefused,
 	"live-from-the-past":        stageLiveFromThePast,
 	"live-inexact-index":        stageLiveBursts,
@@ -263,5 +264,24 @@ func stageSessions(seed uint64) (Config, func(w *World)) {
 				w.Sleep(2 * time.Second)
 			}
 		}
+	}
+}
+
+// stageOldKeys repeats idempotency keys after all nodes have restarted, and have since seen a new key.
+func stageOldKeys(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
+		c := w.Client()
+		use := func(keys ...string) {
+			for _, key := range keys {
+				w.Sleep(5 * time.Second) // until the rows are written
+				_, _ = counter.Add.Call(c.Context(), c, "a", &counterpb.AddRequest{Delta: 1}, actors.Idempotent(key))
+			}
+		}
+		use("first", "second", "third")
+		for i := range w.Nodes() {
+			w.Crash(i)
+			w.Start(i)
+		}
+		use("fourth", "first", "second")
 	}
 }

@@ -101,7 +101,14 @@ func shelving(c *Client) {
 			if c.rng.IntN(5) == 0 {
 				_ = c.Delete(id)
 			}
-		case 6, 7:
+		case 6:
+			// The master caches a scan that is repeated. Put makes the same one.
+			m := &trialpb.RangeRequest{Backward: c.rng.IntN(2) == 0}
+			for range 3 {
+				m.Limit = uint32(c.rng.IntN(4))
+				_, _ = shelfRange.Call(c.Context(), c, id.Key, m)
+			}
+		case 7:
 			_, _ = shelfRange.Call(c.Context(), c, id.Key,
 				&trialpb.RangeRequest{Low: low, Backward: c.rng.IntN(2) == 0, Limit: uint32(c.rng.IntN(4))})
 		default:

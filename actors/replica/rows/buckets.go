@@ -118,8 +118,10 @@ func (m *merge) rest() {
 }
 
 // scanPage and scanPageBytes limit what is read from the store at a time: a handler
-// may be slow with each entry, and must not keep a view of the store open.
+// may be slow with each entry, and must not keep a view of the store open. Most handlers
+// stop early, so a scan starts with firstScanPage entries.
 const (
+	firstScanPage = 32
 	scanPage      = 256
 	scanPageBytes = 1 << 20
 )
@@ -132,20 +134,20 @@ func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit fun
 	if len(to) > 0 {
 		high = append(bytes.Clone(prefix), to...)
 	}
-	for bytes.Compare(low, high) < 0 {
-		page, more, err := b.page(low, high, reverse)
+	for limit := firstScanPage; bytes.Compare(low, high) < 0; limit = scanPage {
+		page, more, err := b.page(low, high, reverse, limit)
 		if err != nil {
 			return err
 		}
 		for _, row := range page {
-			if !visit(row.GetKey()[len(prefix):], row.GetValue()) {
+			if !visit(row.key[len(prefix):], row.value) {
 				return nil
 			}
 		}
 		if !more {
 			return nil
 		}
-		last := page[len(page)-1].GetKey()
+		last := page[len(page)-1].key
 		if reverse {
 			high = last
 		} else {
@@ -155,8 +157,10 @@ func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit fun
 	return nil
 }
 
-// page reads some entries; more is set if others may follow.
-func (b *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, more bool, err error) {
+type storedEntry struct{ key, value []byte }
+
+// page reads up to limit entries; more is set if others may follow.
+func (b *Buckets) page(low, high []byte, reverse bool, limit int) (page []storedEntry, more bool, err error) {
 	size := 0
 	scan := b.store.Scan
 	if reverse {
@@ -164,8 +168,9 @@ func (b *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, mo
 	}
 	add := func(key, value []byte) error {
 		size += len(key) + len(value)
-		page = append(page, &messages.Row{Key: bytes.Clone(key), Value: bytes.Clone(value)})
-		if len(page) == scanPage || size >= scanPageBytes {
+		both := slices.Concat(key, value)
+		page = append(page, storedEntry{slices.Clip(both[:len(key)]), both[len(key):]})
+		if len(page) == limit || size >= scanPageBytes {
 			return ErrStop
 		}
 		return nil

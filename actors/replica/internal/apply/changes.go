@@ -80,6 +80,9 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if len(c.next.Feeds) > 0 {
 		c.feedTurn(id, t, time, index)
 	}
+	if t.GetRequest() != nil && t.GetRequest().GetSequence() == 0 {
+		c.loadFilter()
+	}
 	if t.GetSoleAnswer() {
 		c.replaceSession(t, index)
 	} else if t.GetRequest() != nil {

@@ -228,6 +228,7 @@ func (s *State) Prepare() (ahead []rows.Op) {
 		p.until = s.NextIndex()
 		p.ahead = true
 		p.patched = sizeOf(ahead...)
+		s.noteSessions(ahead)
 	}
 	return ahead
 }
@@ -268,6 +269,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	if replaces {
 		ops = append(withoutLost(ops, replacing), replacing...)
 	}
+	s.noteSessions(ops)
 	s.Base = c.next
 	s.Base.Index, s.Base.Term = index, term
 	if s.env.Writes(feature.Histories) {

@@ -32,6 +32,8 @@ type Partition struct {
 
 	env       *shared.Env
 	unwritten *Unwritten
+	// filter is nil in offline tools, whose rows can change in other ways.
+	filter *sessionFilter
 	// changedActors and changedRows count the actors and the other operations in the last write of rows.
 	changedActors, changedRows int
 }

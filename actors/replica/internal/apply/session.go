@@ -190,6 +190,9 @@ func (s *Session) row() *messages.SessionRow {
 // StoredSession reads a session's row; nil if there is none. It returns damage as an error, and panics after
 // any other error.
 func (pt *Partition) StoredSession(client string) (*Session, error) {
+	if pt.filter.lacks(client) {
+		return nil, nil
+	}
 	key := rows.SessionKey(pt.Space, client)
 	value, found, err := pt.env.Cfg.Store.Get(key)
 	if err != nil && !rows.IsDamage(err) {

@@ -68,6 +68,9 @@ func (s *State) Reset(base *messages.AppliedRow) {
 		Eras: base.GetEras(), env: s.env, buffers: s.buffers, served: rows.Count(base), usage: s.usage,
 	}
 	s.partitions = newPartitions(s.env, base, &s.Unwritten)
+	for _, pt := range s.partitions {
+		pt.filter = &sessionFilter{}
+	}
 }
 
 // Add takes the effects of the entry Applied. decoded saves decoding them, and may be nil. Add

@@ -94,7 +94,7 @@ type activation struct {
 	unwritten unwrittenRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten entries.
 	// They are embedded because each further object per actor makes garbage collections slower.
-	buckets    rows.Buckets
+	buckets    cachedBuckets
 	overlay    *rows.Overlay
 	ownOverlay rows.Overlay
 }
@@ -111,7 +111,8 @@ func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Beh
 		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
 		a.overlay = cmp.Or(as.buckets[id], &a.ownOverlay)
-		a.buckets = *rows.NewBuckets(as.env.Cfg.Store, pt.Space, id, a.overlay)
+		a.buckets.Buckets = *rows.NewBuckets(as.env.Cfg.Store, pt.Space, id, a.overlay)
+		a.buckets.endsEarly = as.env.Planted("scan-ends-early")
 		as.counts[pt.Offset]++
 		as.pool.Add(a)
 	}
@@ -180,6 +181,7 @@ func (as *activations) passivate(a *activation) {
 func (as *activations) release(a *activation) {
 	as.host.Turns.Passivate(&a.Activation)
 	a.warm, a.cacheBytes = false, 0
+	a.buckets.forget()
 	as.unwritten.publish(a)
 	if run := a.running; run != nil {
 		a.running = nil

@@ -15,7 +15,7 @@ const shrunkAtOnce = 256
 
 // weigh estimates an actor's memory from its state and what it keeps besides.
 func (as *activations) weigh(a *activation) {
-	as.setWeight(a, shared.ActivationBytes(a.state)+a.cacheBytes+a.timerBytes+a.effectBytes)
+	as.setWeight(a, shared.ActivationBytes(a.state)+a.cacheBytes+a.timerBytes+a.effectBytes+a.buckets.bytes())
 }
 
 // setTimers replaces the timers of an activation.

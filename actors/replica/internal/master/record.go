@@ -121,6 +121,7 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 		e.State = &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}
 		a.version, a.state = 0, nil
 		rc.active.unwrittenBuckets(a.ID).Clear(&b.index)
+		a.buckets.forget()
 	case writesState(a, done):
 		a.version++
 		e.Version = a.version
@@ -163,6 +164,9 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	}
 	e.Buckets = done.Buckets
 	rc.active.unwrittenBuckets(a.ID).Add(e.GetBuckets(), &rc.pipeline.open.index)
+	if !rc.env.Planted("scan-outlasts-write") {
+		a.buckets.forget()
+	}
 	size := 0
 	for _, w := range e.GetBuckets() {
 		size += len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
