@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench effectbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GO_TEST       := bash .ci/explain $(GO) test
@@ -78,7 +78,7 @@ QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LI
 # An outer make may have added them already.
 USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
-bench scalebench writebench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
+bench scalebench writebench effectbench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
 
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
@@ -342,6 +342,12 @@ writebench: build ## compare with etcd, Restate, Proto.Actor and Centrifuge, wit
 	cd internal/dev/writebench/peers && $(GO) build -o '$(TMP)/centrifuge' ./centrifuge
 	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
 	@exec '$(TMP)/writebench' $(ARGS)
+
+# PostgreSQL's user may be unable to enter the repository, so the data goes elsewhere.
+effectbench: ## price each effect of a turn beside PostgreSQL and JetStream, with writebench's flags ARGS
+	GOBIN='$(TMP)' $(GO) install github.com/nats-io/nats-server/v2@v2.15.2
+	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
+	@exec '$(TMP)/writebench' -effects all -warmup 500ms -duration 2s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@for target in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \

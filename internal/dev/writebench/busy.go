@@ -56,7 +56,7 @@ var work = actors.NewCommand[number, number]("busy", "Work")
 // busyNode runs this program as a node with the slow handler, and the kinds of the other files. Each call of the handler
 // changes the state, and is synced to disk.
 func busyNode() {
-	cmd.Main(remoteSteps(), cell(), player(), room(),
+	cmd.Main(remoteSteps(), cell(), player(), room(), tally(), item(),
 		actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
 			tx.State.Value++
 			return wrapperspb.UInt64(compute(steps.GetValue())), nil

@@ -2,7 +2,8 @@
 
 // Writebench compares Ringmaster with etcd, PostgreSQL, Restate, Proto.Actor and Centrifuge: durable writes, reads, transfers,
 // workflows, broadcasts and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
-// Each run starts a new cluster of three processes. Run it with "make writebench".
+// Each run starts a new cluster of three processes. Run it with "make writebench". With -effects, or as "make effectbench", it
+// prices each effect of a turn instead, beside PostgreSQL and JetStream.
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
@@ -35,14 +36,15 @@ const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/6
 // options are the values of the flags.
 type options struct {
 	rows              string
+	effects           []effect
 	runs, keys, cores int
 	warmup, duration  time.Duration
 	alone             bool
 	dir               string
 	regions           roundTrips
 	// The servers, and the program with Restate's handlers.
-	program, etcd, restate, restateHandler, weed, postgres, centrifuge, redis string
-	nodeFlags                                                                 []string
+	program, etcd, restate, restateHandler, weed, postgres, centrifuge, redis, nats string
+	nodeFlags                                                                       []string
 }
 
 func main() {
@@ -69,6 +71,11 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/SIZE/CALLERS, separated by commas. SIZE is the bytes of a value,\n"+
 		"the number of accounts or members, the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
+	flag.Func("effects", "instead of rows, price these `effects`, separated by commas, or all:\n"+strings.Join(effectNames(), ", "),
+		func(s string) (err error) {
+			o.effects, err = parseEffects(s)
+			return err
+		})
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
 	flag.IntVar(&o.cores, "cores", 0, "configure Ringmaster's nodes for this many cores, and extrapolate their ceiling; implies -alone")
@@ -82,6 +89,7 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
 	flag.StringVar(&o.centrifuge, "centrifuge", filepath.Join(bin, "centrifuge"), "the node of Centrifuge")
 	flag.StringVar(&o.redis, "redis", "redis-server", "Redis's server, for Centrifuge")
+	flag.StringVar(&o.nats, "nats", filepath.Join(bin, "nats-server"), "the server of NATS, 2.10 or later")
 	flag.StringVar(&o.weed, "weed", "weed", "SeaweedFS's program, for the client archived; .ci/weed prints its path")
 	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs, as 'pg_config --bindir' prints it")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
@@ -99,6 +107,8 @@ func parseFlags() (options, error) {
 		return o, fmt.Errorf("unexpected argument %q: select rows with -rows, and quote the value of -node-flags", flag.Arg(0))
 	case o.runs < 1 || o.keys < 1 || o.duration <= 0:
 		return o, errors.New("-runs, -keys and -duration must be positive")
+	case o.effects != nil && (o.keys != tallies || o.cores > 0 || o.regions != nil):
+		return o, errors.New("-effects works without -keys, -cores and -regions")
 	case o.cores > 0 && o.duration%time.Second != 0:
 		return o, errors.New("with -cores, -duration must be whole seconds")
 	}
@@ -122,6 +132,11 @@ func compare() error {
 	if err != nil {
 		return err
 	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	if o.effects != nil {
+		return priceEffects(ctx, o)
+	}
 	rows, err := parseRows(o.rows, o.alone || o.cores > 0)
 	if err != nil {
 		return err
@@ -135,13 +150,13 @@ func compare() error {
 			return true
 		})
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
 	debug.SetGCPercent(400) // as in "ringmaster bench"
 	measured, err := measureAll(ctx, o, jobsOf(rows))
 	printTables(os.Stdout, o, rows, measured)
 	return err
 }
+
+var errInterrupted = errors.New("interrupted: the tables have only the finished runs")
 
 // measureAll runs each job once per round. Only one cluster is up at a time, because an idle one
 // uses the processors, too. A failed run does not stop the others.
@@ -151,10 +166,14 @@ func measureAll(ctx context.Context, o options, jobs []job) (results, error) {
 	for round := 1; round <= o.runs; round++ {
 		for _, j := range jobs {
 			began := time.Now()
-			r, err := measure(ctx, o, j)
+			var r result
+			err := withCluster(ctx, o, j.client.system, func(c *cluster) (err error) {
+				r, err = measure(ctx, o, j, c)
+				return err
+			})
 			switch {
 			case ctx.Err() != nil:
-				return measured, errors.New("interrupted: the tables have only the finished runs")
+				return measured, errInterrupted
 			case err != nil:
 				fmt.Fprintf(os.Stderr, "run %d of %d, %v: %v\n", round, o.runs, j, err)
 				errs = append(errs, fmt.Errorf("run %d of %v failed, and is missing from the tables", round, j))

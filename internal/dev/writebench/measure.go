@@ -43,11 +43,13 @@ func (r result) String() string {
 	return text
 }
 
-// measure runs a job on a new cluster, and removes the cluster.
-func measure(ctx context.Context, o options, j job) (r result, err error) {
+var errNoCalls = errors.New("no call ended during the measurement: increase -duration")
+
+// withCluster starts a new cluster for use, and removes it afterwards.
+func withCluster(ctx context.Context, o options, s *system, use func(*cluster) error) (err error) {
 	c, err := newCluster(ctx, o.dir)
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer func() {
 		if err != nil {
@@ -55,10 +57,14 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 		}
 		err = errors.Join(err, c.close())
 	}()
-	if err := j.client.system.start(ctx, o, c); err != nil {
-		return r, fmt.Errorf("start %s: %w", j.client.system.name, err)
+	if err := s.start(ctx, o, c); err != nil {
+		return fmt.Errorf("start %s: %w", s.name, err)
 	}
+	return use(c)
+}
 
+// measure runs a job on a cluster.
+func measure(ctx context.Context, o options, j job, c *cluster) (r result, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	failed := func(err error) {
 		if !errors.Is(err, errRefused) {
@@ -108,7 +114,7 @@ func observe(o options, c *cluster, r *run) (result, error) {
 		return result{}, err
 	}
 	if s.Calls() == 0 {
-		return result{}, errors.New("no call ended during the measurement: increase -duration")
+		return result{}, errNoCalls
 	}
 	var cpu time.Duration
 	var written, peak int64

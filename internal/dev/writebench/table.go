@@ -25,15 +25,7 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 	if len(rows) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "Medians and ranges of %d × %v after a warm-up of %v, with %s keys and %d cores.",
-		o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
-	if o.regions != nil {
-		fmt.Fprintf(w, " The round trips between the regions are %v.", o.regions)
-	}
-	if len(o.nodeFlags) > 0 {
-		fmt.Fprintf(w, " Ringmaster runs with `%s`.", strings.Join(o.nodeFlags, " "))
-	}
-	fmt.Fprintln(w)
+	printMethod(w, o)
 	var printed []*client
 	for _, first := range rows {
 		base := first.base.client
@@ -51,6 +43,18 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 	if o.cores > 0 {
 		printCeilings(w, o.cores, rows, measured)
 	}
+}
+
+func printMethod(w io.Writer, o options) {
+	fmt.Fprintf(w, "Medians and ranges of %d × %v after a warm-up of %v, with %s keys and %d cores.",
+		o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
+	if o.regions != nil {
+		fmt.Fprintf(w, " The round trips between the regions are %v.", o.regions)
+	}
+	if len(o.nodeFlags) > 0 {
+		fmt.Fprintf(w, " Ringmaster runs with `%s`.", strings.Join(o.nodeFlags, " "))
+	}
+	fmt.Fprintln(w)
 }
 
 func printCeilings(w io.Writer, cores int, rows []row, measured results) {
