@@ -36,6 +36,7 @@ type Engine struct {
 	// watch ends the detection of slow disk operations; nil: there is none.
 	watch  io.Closer
 	counts counters
+	points pointReads
 	values values
 	parity *parity.FS
 	damage damageRecords
@@ -173,8 +174,8 @@ func (e *Engine) options() *pebble.Options {
 		DisableAutomaticCompactions: e.cfg.DisableCompactions,
 		DisableTableStats:           e.cfg.DisableCompactions,
 		// Keys are hashed, so each flush overlaps all of the next level. Pebble's defaults are for
-		// memtables of 4 MiB, and would rewrite that level after every second flush.
-		L0CompactionThreshold: 8,
+		// memtables of 4 MiB, and would rewrite that level after every second flush. This waits for eight flushes.
+		L0CompactionThreshold: 16,
 		L0StopWritesThreshold: 24,
 		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
 	}
@@ -194,6 +195,7 @@ func (e *Engine) options() *pebble.Options {
 		BlockSize: 16 << 10, IndexBlockSize: 64 << 10,
 		Compression: func() *sstable.CompressionProfile { return sstable.NoCompression },
 	}
+	opts.Levels[len(opts.Levels)-1].FilterPolicy = bloom.FilterPolicy(bottomFilterBits)
 	opts.TargetFileSizes[0] = 8 << 20
 	for i := 1; i < len(opts.TargetFileSizes); i++ {
 		opts.TargetFileSizes[i] = min(2*opts.TargetFileSizes[i-1], largestTable)

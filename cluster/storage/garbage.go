@@ -37,6 +37,20 @@ func (s section) garbage() uint64 {
 	return s.deleted + s.upper
 }
 
+// excess is the garbage without the share that upper tables may have.
+func (s section) excess() uint64 {
+	return s.deleted + s.upper - min(s.upper, s.bottom/(upperShare-1))
+}
+
+// wholeStore returns the sizes of all sections together.
+func wholeStore(m *pebble.Metrics) section {
+	bottom := min(m.Table.Local.LiveSize, uint64(m.Levels[len(m.Levels)-1].TablesSize))
+	return section{
+		bottom: bottom, upper: m.Table.Local.LiveSize - bottom,
+		deleted: m.Table.Garbage.PointDeletionsBytesEstimate + m.Table.Garbage.RangeDeletionsBytesEstimate,
+	}
+}
+
 // sections divides all keys at the tables of the bottom level, into sections of at least size bytes
 // but for the last one. An upper table counts in equal parts for the sections that it overlaps.
 func sections(levels [][]pebble.SSTableInfo, size uint64) []section {

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -61,10 +60,7 @@ func (e *Engine) getRow(from pebble.Reader, version uint64, key []byte) (value [
 	var v []byte
 	var closer io.Closer
 	err = e.tables.around(func() (err error) {
-		v, closer, err = from.Get(key)
-		if errors.Is(err, pebble.ErrNotFound) {
-			return nil
-		}
+		v, closer, err = e.points.get(from, key)
 		return err
 	})
 	if closer != nil {

@@ -87,7 +87,10 @@ func (r *reclaimer) round(ctx context.Context) (err error) {
 		}
 		m = e.db.Metrics()
 	}
-	err = r.compact(ctx, m, tolerance)
+	// Under load, Pebble keeps the upper levels near their share. Emptying them early would only rewrite the bottom level more often.
+	if busy := tolerance == writtenSoon; !busy || wholeStore(m).excess() >= tolerance {
+		err = r.compact(ctx, m, tolerance)
+	}
 	e.logs.trim(logLimit)
 	return err
 }
@@ -102,10 +105,8 @@ func (r *reclaimer) flush(ctx context.Context) error {
 // waits for open snapshots: the compaction would move the rows that they need into the bottom
 // level, where no estimate counts them.
 func (r *reclaimer) compact(ctx context.Context, m *pebble.Metrics, tolerance uint64) error {
-	upper := m.Table.Local.LiveSize - min(m.Table.Local.LiveSize, uint64(m.Levels[len(m.Levels)-1].TablesSize))
-	deleted := m.Table.Garbage.PointDeletionsBytesEstimate + m.Table.Garbage.RangeDeletionsBytesEstimate
 	// The metrics bound the garbage cheaply. Listing the tables costs more.
-	if upper+deleted < tolerance || m.Snapshots.Count > 0 {
+	if all := wholeStore(m); all.upper+all.deleted < tolerance || m.Snapshots.Count > 0 {
 		return nil
 	}
 	db := r.engine.db

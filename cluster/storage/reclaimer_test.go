@@ -167,3 +167,11 @@ func TestSections(t *testing.T) {
 		t.Errorf("%+v has the most of %d bytes of garbage in %+v", most, total, all)
 	}
 }
+
+func TestUpperTablesWithinTheirShareAreNoExcess(t *testing.T) {
+	for upper, want := range map[uint64]uint64{0: 7, 100: 7, 130: 37} {
+		if got := (section{bottom: 400, upper: upper, deleted: 7}).excess(); got != want {
+			t.Errorf("with %d bytes in upper tables, the excess is %d, want %d", upper, got, want)
+		}
+	}
+}

@@ -24,6 +24,7 @@ type values struct {
 func (e *Engine) openValues() (err error) {
 	v := &e.values
 	e.damage.db = e.db
+	e.points = pointReads{db: e.db, cacheBytes: uint64(e.cfg.CacheBytes)}
 	e.tables = tableRepair{
 		failure: &e.failure, db: e.db, opts: e.opts, parity: e.parity, values: v, identity: &e.identity, damage: &e.damage,
 		readOnly: e.readOnly,
