@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	stored     = flag.Int("actors", 1_000_000, "actors that BenchmarkCapacity stores, of which -active get its load")
-	stateBytes = flag.Int("state-bytes", 200, "size of each state in BenchmarkCapacity")
+	stored     = flag.Int("actors", 1_000_000, "actors that BenchmarkCapacity and BenchmarkSize store")
+	stateBytes = flag.Int("state-bytes", 200, "size of each state in BenchmarkCapacity and BenchmarkSize")
 	writeRate  = flag.Int("writes", 5000, "writes per second in BenchmarkCapacity")
 )
 
@@ -60,13 +60,18 @@ func BenchmarkCapacity(b *testing.B) {
 
 // create writes each register once. Unlike fill, it leaves the logs and garbage of real calls.
 func (n *nodes) create(count, size int) {
+	n.callEach(count, size, func(key int) *messages.Call { return writeCall(key, size, 30*time.Second) })
+}
+
+// callEach makes a number of calls of a size, many at a time.
+func (n *nodes) callEach(count, size int, call func(i int) *messages.Call) {
 	c := n.dial()
 	defer c.Close()
 	inFlight := make(chan struct{}, max(1, min(2048, 4*mib/size)))
 	var failed atomic.Pointer[messages.Reply]
-	for key := 0; key < count && failed.Load() == nil; key++ {
+	for i := 0; i < count && failed.Load() == nil; i++ {
 		inFlight <- struct{}{}
-		c.Go(writeCall(key, size, 30*time.Second), func(reply *messages.Reply) {
+		c.Go(call(i), func(reply *messages.Reply) {
 			if reply.GetCode() != messages.Code_CODE_OK {
 				failed.Store(reply)
 			}
@@ -77,7 +82,7 @@ func (n *nodes) create(count, size int) {
 		inFlight <- struct{}{}
 	}
 	if reply := failed.Load(); reply != nil {
-		n.b.Fatalf("creating a register: %s", reply.GetMessage())
+		n.b.Fatalf("a call failed: %s", reply.GetMessage())
 	}
 }
 

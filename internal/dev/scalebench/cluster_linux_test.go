@@ -40,15 +40,20 @@ func startNodes(b *testing.B, count, partitions int, flagsOf func(node int) []st
 	if *program == "" {
 		b.Skip("needs -program")
 	}
-	n := &nodes{b: b, dir: b.TempDir(), callers: *callers}
-	defaults := []string{"--join-stable=10s", "--replace-after=5m", "--allow-chaos=false"}
+	cfg := chaos.ProcessConfig{Program: *program, Dir: b.TempDir(), Nodes: count, Partitions: partitions, FlagsOf: flagsOf}
+	return startProcesses(b, cfg)
+}
+
+// startProcesses starts a cluster, whose directory may have data, and waits until it serves.
+func startProcesses(b *testing.B, cfg chaos.ProcessConfig) *nodes {
+	b.Helper()
+	n := &nodes{b: b, dir: cfg.Dir, callers: *callers}
+	cfg.Flags = []string{"--join-stable=10s", "--replace-after=5m", "--allow-chaos=false"}
 	var err error
-	n.Processes, err = chaos.StartProcesses(b.Context(), chaos.ProcessConfig{
-		Program: *program, Dir: n.dir, Nodes: count, Partitions: partitions, Flags: defaults, FlagsOf: flagsOf,
-	})
+	n.Processes, err = chaos.StartProcesses(b.Context(), cfg)
 	b.Cleanup(func() { n.check(n.Close()) })
 	n.check(err)
-	n.until("the nodes to serve", time.Minute, n.whole)
+	n.until("the nodes to serve", 10*time.Minute, n.whole)
 	b.ReportMetric(0, "ns/op")
 	return n
 }

@@ -32,6 +32,11 @@ func valueOf(key, size int) string {
 
 // fill creates registers directly in the stores of a new cluster, which is much faster than calls.
 func (n *nodes) fill(count, size int) {
+	n.seed("register", count, strconv.Itoa, func(key int) record { return &registerpb.Register{Value: valueOf(key, size), Version: 1} })
+}
+
+// seed is fill for any kind whose actors have numbers.
+func (n *nodes) seed(kind string, count int, keyOf func(int) string, stateOf func(int) record) {
 	n.check(n.Close())
 	var stores []*storage.Store
 	for _, name := range n.Nodes() {
@@ -41,12 +46,12 @@ func (n *nodes) fill(count, size int) {
 	}
 	keys := make([][]int, cluster.DefaultPartitions+1)
 	for key := range count {
-		p := ring.Partition("register", strconv.Itoa(key), cluster.DefaultPartitions)
+		p := ring.Partition(kind, keyOf(key), cluster.DefaultPartitions)
 		keys[p] = append(keys[p], key)
 	}
 	done := make(chan error, len(stores))
 	for p := range keys {
-		puts := rowsOf(uint64(p), keys[p], size)
+		puts := rowsOf(uint64(p), kind, keys[p], keyOf, stateOf)
 		for _, s := range stores {
 			bulk := s.NewBulk()
 			bulk.Add(puts, func(err error) { done <- err })
@@ -60,13 +65,13 @@ func (n *nodes) fill(count, size int) {
 		n.check(stores[i].Close())
 		n.check(n.Start(n.b.Context(), name))
 	}
-	n.until("the nodes to serve", time.Minute, func() bool { return n.whole() && n.balanced() })
+	n.until("the nodes to serve", 10*time.Minute, func() bool { return n.whole() && n.balanced() })
 }
 
-func rowsOf(partition uint64, keys []int, size int) (puts []rows.Op) {
+func rowsOf(partition uint64, kind string, keys []int, keyOf func(int) string, stateOf func(int) record) (puts []rows.Op) {
 	for _, key := range keys {
-		id := actors.ActorID{Kind: "register", Key: strconv.Itoa(key)}
-		state := rows.PutMessage(nil, &registerpb.Register{Value: valueOf(key, size), Version: 1}).Value
+		id := actors.ActorID{Kind: kind, Key: keyOf(key)}
+		state := rows.PutMessage(nil, stateOf(key)).Value
 		puts = append(puts,
 			rows.PutMessage(rows.ActorKey(rows.Space(0, partition), id), &messages.ActorRow{State: state, Version: 1, BehaviorVersion: 1}))
 	}
