@@ -62,7 +62,9 @@ func runAudit(env *cli.Env, dirs []string, receipts string, strict bool, out *cl
 			return exit.Errorf(exit.Usage, "--receipts %s: %w", receipts, err)
 		}
 	}
+	stop := env.ShowElapsed("comparing the replicas")
 	report, err := cluster.Audit(dirs, acknowledged)
+	stop()
 	if err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}

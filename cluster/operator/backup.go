@@ -277,7 +277,7 @@ func denied(err error) bool {
 func (o *Operator) finish(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *messages.BackupManifest) error {
 	if cfg.Verify {
 		o.Say("verifying the stored files")
-		if err := verifyStored(ctx, cfg, w, m); err != nil {
+		if err := o.verifyStored(ctx, cfg, w, m); err != nil {
 			return fmt.Errorf("verify the backup: %w", err)
 		}
 	}
@@ -289,17 +289,18 @@ func (o *Operator) finish(ctx context.Context, cfg BackupConfig, w *backup.Write
 	return w.Finish(m)
 }
 
-func verifyStored(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *messages.BackupManifest) error {
+func (o *Operator) verifyStored(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *messages.BackupManifest) error {
 	stored, err := w.ReadBack(m)
 	if err != nil {
 		return err
 	}
 	defer stored.Close()
 	limit := &rateLimiter{rate: cfg.Rate}
-	report, err := backup.Verify(&pacedSource{stored, func(bytes int) error {
+	paced := &pacedSource{stored, func(bytes int) error {
 		cfg.Progress(bytes, true)
 		return limit.wait(ctx, bytes)
-	}})
+	}}
+	report, err := backup.Verify(backups.Verifying(paced, o.Say))
 	if err == nil && len(report.Problems) > 0 {
 		return fmt.Errorf("it is inconsistent: %s", report.Problems[0])
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -36,6 +37,7 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	kinds, receivers := map[string]uint64{}, map[uint64][]uint64{}
+	tally := backups.NewTally(o.Say, "read", len(m.Files)-len(m.Lost))
 	var mu sync.Mutex
 	var wait sync.WaitGroup
 	for address, partitions := range s.masters {
@@ -47,6 +49,7 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 					stop(err)
 					return
 				}
+				tally.Add()
 				mu.Lock()
 				m.Files[p] = r.file
 				m.Skipped = append(m.Skipped, r.skipped...)

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/repartition"
@@ -110,7 +111,7 @@ func (o *Operator) Restore(ctx context.Context, cfg RestoreConfig) (*Restored, e
 func (r *restore) check(ctx context.Context) error {
 	m := r.in.Manifest()
 	survey := repartition.NewSurvey(r.in)
-	report, err := backup.Verify(survey)
+	report, err := backup.Verify(backups.Verifying(survey, r.o.Say))
 	if err != nil {
 		return err
 	}
@@ -265,6 +266,7 @@ func (r *restore) run(ctx context.Context) error {
 	r.epoch = change.GetEpoch()
 	r.age = max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
+	r.restored = backups.NewTally(r.o.Say, "restored", r.count)
 	// This continues from where an earlier restore stopped.
 	if err := r.eachChunk(ctx, r.sendChunk); err != nil {
 		return r.failed(ctx, err)

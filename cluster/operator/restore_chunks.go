@@ -136,5 +136,8 @@ func (r *restore) sendChunk(ctx context.Context, known progressOf, raw []byte, c
 	if c.GetLast() && !known[p].GetComplete() {
 		return fmt.Errorf("restore partition %d: it expects chunk %d, which the backup does not have", p, known[p].GetNext())
 	}
+	if c.GetLast() {
+		r.restored.Add()
+	}
 	return ctx.Err()
 }

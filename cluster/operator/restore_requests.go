@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
@@ -30,6 +31,8 @@ type restore struct {
 	// epoch is the epoch of the ring table that records the restore. age is the backup's age in nanoseconds.
 	epoch uint64
 	age   int64
+	// restored counts the complete partitions.
+	restored *backups.Tally
 
 	mu       sync.Mutex
 	topology *topology

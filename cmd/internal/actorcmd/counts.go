@@ -63,7 +63,7 @@ func (c *census) patientNode() *nodeapi.Client {
 // sample returns the rough size of a kind. After an error, it has no precision: the count will report what matters.
 func (c *census) sample(ctx context.Context, kind string) apitypes.KindCount {
 	if c.chosen {
-		defer c.showProgress("counting the actors of " + kind)()
+		defer c.env.ShowElapsed("counting the actors of " + kind)()
 		query := url.Values{"kind": {kind}, "prefix": c.query["prefix"]}
 		view, err := nodeapi.Ask[apitypes.CountsView](ctx, c.patientNode(), http.MethodGet, "/v1/counts?"+query.Encode(), c.headers)
 		if err == nil && len(view.Counts) == 1 {
@@ -92,32 +92,10 @@ func (c *census) count(ctx context.Context, size apitypes.KindCount) (apitypes.C
 	if size.Precision == apitypes.CountEstimate || size.Precision == apitypes.CountMinimum {
 		node = c.patientNode()
 		headers[apitypes.HeaderRequestTimeout] = node.Remote.Timeout.String()
-		defer c.showProgress(fmt.Sprintf("counting %s, which has %s actors", size.Kind, sizeText(size)))()
+		defer c.env.ShowElapsed(fmt.Sprintf("counting %s, which has %s actors", size.Kind, sizeText(size)))()
 	}
 	c.query.Set("count", "true")
 	return nodeapi.Ask[apitypes.CountView](ctx, node, http.MethodGet, "/v1/actors/"+url.PathEscape(size.Kind)+"?"+c.query.Encode(), headers)
-}
-
-// showProgress shows a text with the elapsed time, until stop is called.
-func (c *census) showProgress(text string) (stop func()) {
-	stopped := make(chan struct{})
-	progress := c.env.Progress()
-	go func() {
-		ticker := time.NewTicker(time.Second)
-		defer ticker.Stop()
-		for seconds := 1; ; seconds++ {
-			select {
-			case <-ticker.C:
-				progress.Update(fmt.Sprintf("%s: %d s", text, seconds))
-			case <-stopped:
-				return
-			}
-		}
-	}()
-	return func() {
-		stopped <- struct{}{}
-		progress.Clear()
-	}
 }
 
 // ofKind counts the actors of one kind.

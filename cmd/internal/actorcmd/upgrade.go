@@ -165,13 +165,21 @@ type upgrader struct {
 	result upgradeResult
 }
 
+// totalText returns the size of a kind for the line of progress, or nothing if the count fails or takes long.
+func totalText(ctx context.Context, nodes actors.Directory, kind string) string {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	total, err := nodes.CountActors(ctx, kind, "")
+	if err != nil {
+		return ""
+	}
+	return " of about " + term.Thousands(int64(total))
+}
+
 // run ends at the first error that is not about a single actor.
 func (u *upgrader) run(ctx context.Context, nodes actors.Directory) error {
 	kind, version := u.result.Kind, u.result.Version
-	total, err := nodes.CountActors(ctx, kind, "")
-	if err != nil {
-		return err
-	}
+	total := totalText(ctx, nodes, kind)
 	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(u.parallel)
 	progress := u.env.Progress()
@@ -187,8 +195,8 @@ func (u *upgrader) run(ctx context.Context, nodes actors.Directory) error {
 		if older {
 			u.result.Older++
 		}
-		progress.Update(fmt.Sprintf("%s of about %s actors; %s upgraded, %d failed", term.Thousands(int64(u.result.Actors)),
-			term.Thousands(int64(total)), term.Thousands(int64(u.result.Upgraded)), u.result.Failed))
+		progress.Update(fmt.Sprintf("%s%s actors; %s upgraded, %d failed", term.Thousands(int64(u.result.Actors)),
+			total, term.Thousands(int64(u.result.Upgraded)), u.result.Failed))
 		u.mu.Unlock()
 		if !u.result.DryRun && (a.GetBehaviorVersion() != version || u.result.ExpireAfter != "") {
 			calls.Go(func() error { return u.upgrade(ctx, nodes, a.GetKey()) })

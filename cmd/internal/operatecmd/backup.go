@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -320,7 +321,7 @@ type verifyView struct {
 }
 
 func backupVerify(env *cli.Env, location string, r *backup.Reader, out *cli.Output) error {
-	report, err := backup.Verify(r)
+	report, err := backup.Verify(backups.Verifying(r, env.Say))
 	if err != nil {
 		return failedCheck(cli.ExplainBackupError(err))
 	}

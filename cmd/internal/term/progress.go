@@ -50,3 +50,25 @@ func (p *Progress) Clear() {
 		p.drawn = false
 	}
 }
+
+// ShowElapsed shows a text with the elapsed time, until stop is called.
+func (t *Terminal) ShowElapsed(text string) (stop func()) {
+	stopped := make(chan struct{})
+	progress := t.Progress()
+	go func() {
+		ticker := time.NewTicker(time.Second)
+		defer ticker.Stop()
+		for seconds := 1; ; seconds++ {
+			select {
+			case <-ticker.C:
+				progress.Update(fmt.Sprintf("%s: %d s", text, seconds))
+			case <-stopped:
+				return
+			}
+		}
+	}()
+	return func() {
+		stopped <- struct{}{}
+		progress.Clear()
+	}
+}
