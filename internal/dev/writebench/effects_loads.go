@@ -26,9 +26,9 @@ type effect struct {
 // effects run in this order. Those that leave many rows behind come last.
 var effects = []effect{
 	{"read", "a query", calling(readTally)},
+	{"lookup", "an index lookup with about one match", lookUpItems},
 	{"page", "a query of a bucket's newest 20 entries", paging(func() string { return "" })},
 	{"page-uncached", "the same with a new range each time", paging(func() string { return "z" + freshKey() })},
-	{"lookup", "an index lookup with about one match", lookUpItems},
 	{"chain", "one chain of sends", tokens{start: tallyHop, calls: 1, size: 1000, ends: 1, sends: 1001}.measure},
 	{"chain-tag", "the same within a tag", tokens{start: tallyHopNear, calls: 1, size: 3000, ends: 1, sends: 3001}.measure},
 	{"scatter", "100 sends per turn, and one from each receiver", scattered.measure},
@@ -116,7 +116,7 @@ func paging(before func() string) func(*effectRun) (result, error) {
 		}
 		if !r.hasPages {
 			r.hasPages = true
-			// The warm-up is too short to reach each actor, or to outlast the writing of so many rows.
+			// The warm-up is too short to reach each actor twice, which fills its cache.
 			err := errors.Join(r.callEach(tallyAppend, tallies, func(int) int { return pageEntries }), r.fill(readPage), r.fill(readPage))
 			if err != nil {
 				return result{}, err
