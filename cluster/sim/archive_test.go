@@ -85,6 +85,11 @@ func archived(seed uint64) (Config, func(w *World)) {
 	if seed%3 != 1 {
 		cfg = growing(cfg)
 	}
+	return withArchive(cfg, body)
+}
+
+// withArchive adds the archive, outages of its store, and backups to a run.
+func withArchive(cfg Config, body func(w *World)) (Config, func(w *World)) {
 	// The backups need a time that separates the entries before them from those after them.
 	cfg.Duration, cfg.Faults.Every = 40*time.Second, map[string]time.Duration{"clock": 0, "strobe": 0}
 	return cfg, func(w *World) {

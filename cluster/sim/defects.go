@@ -138,6 +138,8 @@ var defects = []Defect{
 	{"live-inexact-index", "the reply of a live query holds at its index", NeedsLiveQueries},
 	{"live-wakeup-lost", "a change during the evaluation of a live query reaches its followers", NeedsLiveQueries},
 	{"local-rejection-ignored", "a rejection discards all turns of a local transaction", NeedsTransactions},
+	{"local-send-mark-raised", "a send within a group confirms no undelivered send", NeedsSends},
+	{"local-send-unordered", "a send within a group follows its predecessor", NeedsSends},
 	{"local-turns-apart", "the turns of a local transaction share one entry", NeedsTransactions},
 	{"lock-forgotten", "a new master keeps prepared actors locked", NeedsTransactions},
 	{"lock-queue-unchecked", "a transaction that was queued before a lock causes no deadlock", NeedsTransactions},

@@ -106,6 +106,7 @@ var probes = []Probe{
 	{"a schedule that no node declares waited", false},
 	{"a send or a timer was aborted", false},
 	{"a send overtook its predecessor", false},
+	{"a send ran before its commit", false},
 	{"a send was delivered again", false},
 	{"a send was delivered under a later master than its own", false},
 	{"a session was not remembered", true},

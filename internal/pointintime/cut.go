@@ -123,7 +123,7 @@ func (c *cut) skipLost(covered time.Time) bool {
 func (c *cut) allows(log *waitingLog) bool {
 	e := log.entries[0]
 	for turns := e.effects.GetTurns(); log.checked < len(turns); log.checked++ {
-		if t := turns[log.checked]; !c.hasPassed(t.GetAfter()) || !c.streams.wasSent(e.group, t) {
+		if t := turns[log.checked]; !c.hasPassed(t.GetAfter()) || !c.streams.wasSent(e.group, e.count, t) {
 			return false
 		}
 	}

@@ -30,10 +30,14 @@ func (all streams) of(from, to uint64) *stream {
 }
 
 // wasSent reports whether the send that has caused a turn was sent, if there is one. A prepared turn receives its
-// send only with its decision, but other actors may commit before that.
-func (all streams) wasSent(group uint64, t *messages.Turn) bool {
+// send only with its decision, but other actors may commit before that. The turn's log has count partitions.
+func (all streams) wasSent(group uint64, count int, t *messages.Turn) bool {
 	d := cmp.Or(t.GetPrepared().GetTurn(), t).GetCause().GetDelivery()
-	return d == nil || all.of(d.GetSource(), group+uint64(t.GetOffset())).sent >= d.GetSequence()
+	// A send within the group precedes the turn in its log, possibly in the same entry.
+	if d == nil || (group <= d.GetSource() && d.GetSource() < group+uint64(count)) {
+		return true
+	}
+	return all.of(d.GetSource(), group+uint64(t.GetOffset())).sent >= d.GetSequence()
 }
 
 // wereReceived reports whether the sends that an entry reports as delivered were received.

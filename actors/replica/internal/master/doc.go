@@ -4,7 +4,7 @@
 // # Guarantees
 //
 //   - A reply leaves only after the entry with its effects is committed in the term that computed them. So do
-//     the sends, timers and tasks of a turn.
+//     the sends, timers and tasks of a turn. A send within the group may run earlier, because its turn follows in the same log.
 //   - The reply to a query, and an error, leave only after everything that the turn saw is committed, and a
 //     majority has confirmed the master since the request arrived.
 //   - A numbered request takes effect once. Its answer is in the same entry as its effects.

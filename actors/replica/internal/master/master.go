@@ -128,8 +128,20 @@ func (m *Master) Work() {
 	m.admitEventReads()
 	m.reads.runScans()
 	m.liveQueries.Work()
+	started := m.startLocalSends()
 	m.runner.readStates()
+	if started {
+		// No proposal leaves before the end of the loop's pass, so the receivers' turns may as well share the open entry.
+		m.env.WakeAfterHandlers()
+		return
+	}
 	m.Propose()
+}
+
+// startLocalSends reports whether it has started a send before its commit.
+func (m *Master) startLocalSends() bool {
+	// A transfer, a split and a backup wait for the pending turns, so a chain of sends must not keep adding some.
+	return m.outbox.HasLocal() && m.mode.Allows(shared.ActivityServe|shared.ActivityBackground) && m.outbox.StartLocal(m.admitCall)
 }
 
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.

@@ -32,7 +32,8 @@ import (
 //  1. Batches enter the log in the order of their creation. Raft commits a prefix of the log, so a batch never
 //     commits without the batches that it depends on.
 //  2. No effect of a batch is visible before its commit. Replies wait in the batch. Sends, timers and tasks
-//     start in [Master.Committed]. A query waits for the newest batch of its partition; see reads.
+//     start in [Master.Committed], except that rule 1 lets the receiver of a local send run ahead too.
+//     A query waits for the newest batch of its partition; see reads.
 //  3. If a batch can't enter the log, no later batch may. Failing only the refused batch would commit effects
 //     whose causes are missing, so Master.reset drops the whole pipeline. The end of the term does the same,
 //     because another master's entries may come next. As a last guard, each entry records the term that

@@ -208,6 +208,8 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
 			_ = rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64) // only deliveries can fail
+		} else {
+			rc.outbox.Recorded(e)
 		}
 	}
 	if t.req.Span != nil && !protocol.PropertiesOf(e.GetKind()).Relays {

@@ -180,15 +180,13 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		o.settleLoan(st, s.retryAt)
 		return
 	}
-	s.inFlight = true
 	attempt.correlationID = send.GetCorrelationId()
 	attempt.resumeFailure()
 	if s.onDisk {
 		attempt.reread = s.bytes
 		o.reread += s.bytes
 	}
-	st.inFlight++
-	o.inFlightTo[st.destinationOf(s)]++
+	o.countInFlight(st, s)
 	o.env.At("replica.deliver")
 	s.discard = s.failure.Discarding()
 	c := o.callOf(st, s, send)
@@ -202,14 +200,16 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	})
 }
 
+func (o *Outbox) countInFlight(st *stream, s *outgoingSend) {
+	s.inFlight = true
+	st.inFlight++
+	o.inFlightTo[st.destinationOf(s)]++
+}
+
 // callOf returns the call that delivers a send. send is the result of Outbox.whole.
 func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messages.Call {
-	source := o.env.Group.Partition(st.id.from)
-	d := &messages.Delivery{
-		Source: source, Sequence: send.GetSequence(), LowWater: st.done + 1,
-		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
-		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
-	}
+	c := o.newCall(st.id, send, st.done+1)
+	d := c.GetCause().GetDelivery()
 	if s.hasPredecessor() {
 		d.After = s.after.send.GetSequence()
 	}
@@ -223,9 +223,20 @@ func (o *Outbox) callOf(st *stream, s *outgoingSend, send *messages.Send) *messa
 	case s.endsRecalled():
 		d.GiveUp = cmp.Or(s.failure.Reason(), "the subscriber was busy")
 	}
+	return c
+}
+
+// newCall is callOf for a send that has no predecessor and has not failed.
+func (o *Outbox) newCall(id streamID, send *messages.Send, lowWater uint64) *messages.Call {
+	source := o.env.Group.Partition(id.from)
+	d := &messages.Delivery{
+		Source: source, Sequence: send.GetSequence(), LowWater: lowWater,
+		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
+		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
+	}
 	return &messages.Call{
 		Kind: send.GetKind(), Key: send.GetKey(), Method: send.GetMethod(), Payload: send.GetPayload(),
-		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: send.GetSequence(), LowWater: st.done + 1},
+		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: send.GetSequence(), LowWater: lowWater},
 		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
 		Trace:   send.GetTrace(),
 	}

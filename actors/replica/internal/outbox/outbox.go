@@ -18,6 +18,8 @@
 //  3. [Outbox.Pump] submits them as calls when the node's throttle allows, and an [Attempt] brings each reply back.
 //  4. [Outbox.ReportDelivered] adds the progress to a later entry, which deletes their rows.
 //
+// Within a group, [Outbox.StartLocal] makes the first attempt before step 2.
+//
 // An Outbox lasts as long as its master's speculation. The next Outbox loads the rows and delivers again
 // whatever step 4 has not logged.
 package outbox
@@ -99,6 +101,9 @@ type Outbox struct {
 	// prepaid counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
 	// their calls, and would pile up if they had to yield to further calls.
 	prepaid int
+	// local has the uncommitted local sends in the order of the log. StartLocal has tried the first localTried.
+	local      []localSend
+	localTried int
 	// count is the number of undelivered sends.
 	count int
 	// unstored lists the large sends whose rows are not written. reread is the
@@ -167,8 +172,8 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
 		for _, s := range t.GetSends() {
 			n := o.numbersOf(streamID{t.GetOffset(), s.GetPartition()})
 			n.newest = max(n.newest, s.GetSequence())
+			o.addOfTurn(t, s, index)
 		}
-		o.addTurn(t, index)
 	}
 	for _, d := range e.GetDelivered() {
 		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
@@ -216,16 +221,18 @@ func (o *Outbox) logged(st *stream, sequence uint64) {
 
 // Committed queues the sends of a turn whose entry was just committed.
 func (o *Outbox) Committed(t *messages.Turn, index uint64) {
-	o.addTurn(t, index)
-	if t.GetCause() == nil {
-		o.prepaid += len(t.GetSends())
+	for _, s := range t.GetSends() {
+		o.addOfTurn(t, s, index)
+		if a := o.takeLocal(s); a != nil {
+			o.adopt(o.streams[streamID{t.GetOffset(), s.GetPartition()}], a)
+		} else if t.GetCause() == nil {
+			o.prepaid++
+		}
 	}
 }
 
-func (o *Outbox) addTurn(t *messages.Turn, index uint64) {
-	for _, s := range t.GetSends() {
-		o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s), index)
-	}
+func (o *Outbox) addOfTurn(t *messages.Turn, s *messages.Send, index uint64) {
+	o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s), index)
 }
 
 // inStore replaces the index of a send's entry if the store has its row.

@@ -32,7 +32,7 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 //	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
 //	undelivered == number of s in sends with !s.delivered, plus tail.count
-//	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor
+//	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor, besides localAhead local attempts
 //	len(sends) <= 1   if borrows
 //	i < window()   when an attempt of sends[i] starts, unless it is in exempt
 type stream struct {

@@ -147,6 +147,9 @@ func (e *Env) Wake() {
 	}
 }
 
+// WakeAfterHandlers is Wake behind the handlers that wait for the loop now. A Wakeup itself would overtake them.
+func (e *Env) WakeAfterHandlers() { e.Cfg.Loop.Schedule(e.Wake) }
+
 // WakeFromAnyLoop is Wake for a caller that may run on another loop.
 func (e *Env) WakeFromAnyLoop() { e.Post(&Wakeup{}) }
 

@@ -118,6 +118,8 @@ type Log struct {
 	repeated map[[2]string]int
 	// events are the committed events of each partition.
 	events map[uint64][]*Event
+	// waiting has the entries that are checked only in part; see local_sends.go.
+	waiting []*entryPart
 }
 
 // Empty reports whether nothing was committed.
@@ -283,20 +285,30 @@ func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
 			l.World.Violate("the terms of a partition never fall",
 				"entry %d of partition %d has term %d, the one before it %d", index, partition, term, b.entries[n-1].Term)
 		}
-		h := l.History
+		l.finishWaiting(b)
 		e := &Entry{
-			Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(),
-			before: h.Tick(), release: l.masters[mastership{partition, term}],
+			Partition: partition, Index: index, Term: term, digest: digest, release: l.masters[mastership{partition, term}],
 		}
 		b.entries = append(b.entries, e)
-		known := len(h.Internal())
-		if len(data) > 0 {
-			l.entry(b, e, data)
-		}
-		e.after = h.Tick()
-		for _, op := range h.Internal()[known:] {
-			op.Return = e.after
-		}
+		l.atOneMoment(e, func() {
+			if len(data) > 0 {
+				l.entry(b, e, data)
+			}
+		})
+		l.resumeWaiting()
+	}
+}
+
+// atOneMoment places an entry, and the turns that check adds, in the order of all operations.
+func (l *Log) atOneMoment(e *Entry, check func()) {
+	h := l.History
+	e.At = l.World.Now()
+	e.before = h.Tick()
+	known := len(h.Internal())
+	check()
+	e.after = h.Tick()
+	for _, op := range h.Internal()[known:] {
+		op.Return = e.after
 	}
 }
 
@@ -318,9 +330,20 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 	b.time = m.GetTime()
 	e.time = m.GetTime()
 	l.World.Stamped(e.time)
-	for i, t := range m.GetTurns() {
+	l.effects(&entryPart{log: b, entry: e, message: m})
+}
+
+// effects checks the rest of an entry, up to a turn that must wait for its sender's.
+func (l *Log) effects(part *entryPart) {
+	b, e, m := part.log, part.entry, part.message
+	for ; part.next < len(m.GetTurns()); part.next++ {
+		if l.awaitsSender(part) {
+			l.waiting = append(l.waiting, part)
+			return
+		}
+		t := m.GetTurns()[part.next]
 		r := &Turn{
-			Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()},
+			Entry: e, number: part.next, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()},
 			Method: t.GetMethod(), receivers: l.BehaviorsOf(e.release),
 		}
 		if !l.transaction(r) {
