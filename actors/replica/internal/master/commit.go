@@ -19,6 +19,7 @@ func (m *Master) Propose() {
 	if m.openIsDue() {
 		p.closeOpen()
 	}
+	m.wasLeaving = m.mode.Is(shared.BlockLeaving)
 	for len(p.queue) > 0 && !p.full() {
 		// Advancing may end the term, which answers only the batches that are in the pipeline.
 		if !m.advance() {
@@ -46,6 +47,9 @@ func (m *Master) openIsDue() bool {
 		return false
 	case m.mode.Is(shared.BlockPaused):
 		return n > 0 // no other requests arrive
+	case n == 0 && m.mode.Is(shared.BlockLeaving) && !m.wasLeaving:
+		// The next master would repeat these sends. Later, the log refuses proposals because of the transfer.
+		return m.outbox.Unreported()
 	case n == 0:
 		// Deliveries normally reach the log with other turns. An idle group needs an entry just for them.
 		return m.outbox.Overdue()

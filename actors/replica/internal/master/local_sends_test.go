@@ -87,6 +87,19 @@ func TestChainOfLocalSendsSharesOneEntry(t *testing.T) {
 	}
 }
 
+func TestLeavingMasterLogsItsDeliveries(t *testing.T) {
+	f := newLocalSendFixture(t, shared.Limits{})
+	f.call(command("a", "Hop", 3, 1))
+	f.mode.Set(shared.BlockLeaving, true)
+	f.mode.Set(shared.BlockTransferring, true)
+	f.env.Wake()
+	f.passes()
+	f.failOver()
+	if len(f.delivered) != 0 {
+		t.Errorf("the next master repeated %d sends", len(f.delivered))
+	}
+}
+
 func TestEndlessChainLeavesRoomForCalls(t *testing.T) {
 	f := newLocalSendFixture(t, shared.Limits{SendsToOne: 1000})
 	f.log.holdEntries = true

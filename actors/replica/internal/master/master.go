@@ -74,6 +74,8 @@ type Master struct {
 	reloadAt uint64
 	// servedAt is the steady clock's time of the newest tick at which the master served.
 	servedAt int64
+	// wasLeaving is shared.BlockLeaving as of the last call of Propose.
+	wasLeaving bool
 }
 
 // New returns the master of the current term. It serves once an entry of that term is committed.

@@ -367,8 +367,11 @@ func (o *Outbox) ReportDelivered(e *messages.Entry) {
 	o.removals = nil
 }
 
+// Unreported reports whether ReportDelivered has anything to add.
+func (o *Outbox) Unreported() bool { return len(o.delivered) > 0 }
+
 // Overdue reports whether deliveries have waited so long to be logged that they need an
 // entry of their own.
 func (o *Outbox) Overdue() bool {
-	return len(o.delivered) > 0 && o.env.Tick-o.since >= o.env.Cfg.Limits.TellTicks
+	return o.Unreported() && o.env.Tick-o.since >= o.env.Cfg.Limits.TellTicks
 }
