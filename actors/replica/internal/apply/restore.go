@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -69,11 +68,17 @@ func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 	return s.GetDiscard() && p != nil && p.GetBackup() == s.GetBackup() && (!p.GetComplete() || p.GetEpoch() < s.GetEpoch())
 }
 
+// CheckedChunk is a valid chunk of a backup. parsed has one element for each row.
+type CheckedChunk struct {
+	*messages.BackupChunk
+	parsed []*rows.Parsed
+}
+
 // AdvanceRestore returns the progress after a step, and its chunk. The result is the same on every
 // replica.
 func AdvanceRestore(
 	p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64,
-) (*messages.RestoreProgress, *messages.BackupChunk, error) {
+) (*messages.RestoreProgress, *CheckedChunk, error) {
 	// A repeated or foreign chunk would corrupt the rows and the running checksum. Before the first chunk, any backup may start.
 	if s.GetNumber() != p.GetNext() || p.GetComplete() || (p != nil && p.GetBackup() != s.GetBackup()) {
 		return nil, nil, fmt.Errorf("chunk %d of the backup %s is out of order", s.GetNumber(), s.GetBackup())
@@ -100,11 +105,13 @@ func AdvanceRestore(
 		next.Epoch = p.GetEpoch()
 		next.EventEntries = slices.Clone(p.GetEventEntries())
 	}
-	for _, row := range c.GetRows() {
+	checked := &CheckedChunk{c, make([]*rows.Parsed, len(c.GetRows()))}
+	for i, row := range c.GetRows() {
 		parsed, err := rows.Parse(row)
 		if err != nil {
 			return nil, nil, fmt.Errorf("chunk %d: %w", c.GetNumber(), err)
 		}
+		checked.parsed[i] = parsed
 		if parsed.Sort == "event" {
 			next.Events++
 			rows.NoteRestoredEvent(next, parsed)
@@ -115,7 +122,7 @@ func AdvanceRestore(
 		return nil, nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x",
 			next.GetRows(), next.GetChecksum(), c.GetTotalRows(), c.GetTotalChecksum())
 	}
-	return next, c, nil
+	return next, checked, nil
 }
 
 // noteRestore tracks the progress of a restore. It reports whether an entry is a step of one.
@@ -166,9 +173,8 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	c.next.Restore = p
 	c.next.Events += p.GetEvents() - events
 	number := uint32(0)
-	for _, row := range chunk.GetRows() {
-		parsed, err := rows.Parse(row)
-		shared.Invariant(err == nil, "parse a verified row: %v", err)
+	for i, row := range chunk.GetRows() {
+		parsed := chunk.parsed[i]
 		lostByDefect := (parsed.Sort == "send" && c.env.Planted("restore-without-outbox")) ||
 			(parsed.Sort == "prepared" && c.env.Planted("restore-without-prepared")) ||
 			(parsed.Sort == "session" && c.env.Planted("restore-without-sessions"))
