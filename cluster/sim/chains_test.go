@@ -36,7 +36,7 @@ func TestChainsAndLookups(t *testing.T) {
 		})
 	}
 	t.Logf("states: %v", probes)
-	for _, state := range []string{"a send ran before its commit", probeFound} {
+	for _, state := range []string{"a send ran before its commit", "a filter knew that an actor was new", probeFound} {
 		if len(probes) > 0 && probes[state] == 0 {
 			t.Errorf("no seed reached the state %q", state)
 		}

@@ -87,6 +87,8 @@ var defects = []Defect{
 	{"abort-though-sent", "a prepared turn is discarded only if its send can never run", NeedsTransactions},
 	{"aborted-state-kept", "a discarded turn leaves nothing in its actor's memory", NeedsTransactions},
 	{"ack-before-fsync", "an acknowledged command is on the disks of a majority", NeedsCommands},
+	{"actor-filter-misses-writes", "a new actor keeps its state after it has left memory", NeedsCommands},
+	{"actor-filter-starts-empty", "a new master finds the stored actors", NeedsCommands},
 	{"applied-before-rows", "the applied index changes atomically with its rows", NeedsCommands},
 	{"archive-backlog-hidden", "the archive has every write before its recovery point", NeedsArchive},
 	{"archive-log-cut", "replicas keep the log until it is archived", NeedsArchive},

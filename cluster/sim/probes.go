@@ -32,6 +32,7 @@ var probes = []Probe{
 	{"a declared schedule outlasted its actor", false},
 	{"a declared schedule was changed", false},
 	{"a delivery ended after its mastership", false},
+	{"a filter knew that an actor was new", false},
 	{"a former member came back", false},
 	{"a frame of an earlier process was dropped", false},
 	{"a lease with members expired", false},

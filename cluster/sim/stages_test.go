@@ -13,6 +13,9 @@ import (
 
 // stages are runs for defects that show only in states which random faults seldom reach.
 var stages = map[string]func(seed uint64) (Config, func(w *World)){
+	"actor-filter-misses-writes": stageNewActors,
+	"actor-filter-starts-empty":  stageNewActors,
+
 	"backlog-unthrottled":       stageBacklog,
 	"crashing-work-repeated":    stageCrashingWork,
 	"decision-in-pause":         stagePausedDeals,
@@ -283,5 +286,24 @@ func stageOldKeys(seed uint64) (Config, func(w *World)) {
 			w.Start(i)
 		}
 		use("fourth", "first", "second")
+	}
+}
+
+// stageNewActors creates actors in one partition before and after all nodes restart. The final checks read their rows.
+func stageNewActors(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
+		c := w.Client()
+		use := func(letters string) {
+			for _, letter := range letters {
+				_, _ = counter.Add.Call(c.Context(), c, "{tag}"+string(letter), &counterpb.AddRequest{Delta: 1})
+			}
+		}
+		use("abcdefgh")
+		w.Sleep(5 * time.Second) // until the rows are written
+		for i := range w.Nodes() {
+			w.Crash(i)
+			w.Start(i)
+		}
+		use("ijklmnab")
 	}
 }

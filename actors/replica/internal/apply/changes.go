@@ -81,7 +81,7 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 		c.feedTurn(id, t, time, index)
 	}
 	if t.GetRequest() != nil && t.GetRequest().GetSequence() == 0 {
-		c.loadFilter()
+		c.loadSessionFilter()
 	}
 	if t.GetSoleAnswer() {
 		c.replaceSession(t, index)

@@ -228,7 +228,7 @@ func (s *State) Prepare() (ahead []rows.Op) {
 		p.until = s.NextIndex()
 		p.ahead = true
 		p.patched = sizeOf(ahead...)
-		s.noteSessions(ahead)
+		s.noteRows(ahead)
 	}
 	return ahead
 }
@@ -269,7 +269,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	if replaces {
 		ops = append(withoutLost(ops, replacing), replacing...)
 	}
-	s.noteSessions(ops)
+	s.noteRows(ops)
 	s.Base = c.next
 	s.Base.Index, s.Base.Term = index, term
 	if s.env.Writes(feature.Histories) {

@@ -32,8 +32,7 @@ type Partition struct {
 
 	env       *shared.Env
 	unwritten *Unwritten
-	// filter is nil in offline tools, whose rows can change in other ways.
-	filter *sessionFilter
+	filters   filters
 	// changedActors and changedRows count the actors and the other operations in the last write of rows.
 	changedActors, changedRows int
 }
@@ -150,7 +149,12 @@ func (pt *Partition) Unrepaired(err error) bool { return pt.env.Unrepaired(err) 
 
 // StoredActor reads an actor's row.
 func (pt *Partition) StoredActor(id actors.ActorID) (*messages.ActorRow, error) {
-	return ReadActorRow(pt.env.Cfg.Store, rows.ActorKey(pt.Space, id), id)
+	key := rows.ActorKey(pt.Space, id)
+	if pt.LacksActor(key) {
+		pt.env.Reached("a filter knew that an actor was new")
+		return nil, nil
+	}
+	return ReadActorRow(pt.env.Cfg.Store, key, id)
 }
 
 // ReadActorRow reads the row at an actor's key; nil if there is none. Any goroutine may call it.

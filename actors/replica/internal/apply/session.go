@@ -190,10 +190,10 @@ func (s *Session) row() *messages.SessionRow {
 // StoredSession reads a session's row; nil if there is none. It returns damage as an error, and panics after
 // any other error.
 func (pt *Partition) StoredSession(client string) (*Session, error) {
-	if pt.filter.lacks(client) {
+	key := rows.SessionKey(pt.Space, client)
+	if pt.filters.sessions.lacks(key) {
 		return nil, nil
 	}
-	key := rows.SessionKey(pt.Space, client)
 	value, found, err := pt.env.Cfg.Store.Get(key)
 	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: read a session: %w", pt.Number, err))

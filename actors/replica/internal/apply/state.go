@@ -69,7 +69,7 @@ func (s *State) Reset(base *messages.AppliedRow) {
 	}
 	s.partitions = newPartitions(s.env, base, &s.Unwritten)
 	for _, pt := range s.partitions {
-		pt.filter = &sessionFilter{}
+		pt.filters.allowed = true
 	}
 }
 

@@ -114,6 +114,7 @@ func (m *Master) End() {
 	m.env.ObserveEach(0, m.state.Count(), shared.EventSlave, m.state.Applied, "")
 	m.reset()
 	m.reader.SetMaster(nil)
+	m.state.DropActorFilters()
 }
 
 // Result is a message that brings back the result of work that ran outside the replica, such as a

@@ -169,3 +169,8 @@ func (m *Master) refuseForMemory(t *turn) *messages.Reply {
 		Message: "the node of the actor's master has no memory for more large requests (--memory); retry later",
 	}
 }
+
+// hasRoom reports whether an actor can be activated without freeing memory first.
+func (rn *runner) hasRoom() bool {
+	return !rn.active.needsWrite() && !rn.active.exceeds(2*rn.env.Within(rn.env.Cfg.Limits.ActivationBytes))
+}

@@ -207,6 +207,9 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		a.queue = nil
 		return
 	}
+	if row == nil {
+		rn.loadFilter(a.pt)
+	}
 	a.state = row.GetState()
 	a.version = row.GetVersion()
 	a.changed = rn.pipeline.newest[a.pt.Offset]

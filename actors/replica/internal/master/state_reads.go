@@ -62,7 +62,12 @@ func (rn *runner) awaitsState(a *activation) bool {
 	if !a.queueSubjectTo(guard.StateLoading) {
 		return false
 	}
-	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.Space, a.ID)}
+	key := rows.ActorKey(a.pt.Space, a.ID)
+	// A new actor has nothing to wait for, unless memory is short.
+	if a.pt.LacksActor(key) && rn.hasRoom() {
+		return false
+	}
+	a.stored = &stateRead{act: a, id: a.ID, key: key}
 	rn.stateReads.waiting = append(rn.stateReads.waiting, a.stored)
 	rn.env.Wake()
 	return true
@@ -75,6 +80,20 @@ func (rn *runner) takeState(a *activation) (*messages.ActorRow, error) {
 		return read.row, read.err
 	}
 	return rn.active.actorRow(a.pt, a.ID)
+}
+
+// loadFilter does a new actor's share of loading the filter that spares later ones their read.
+func (rn *runner) loadFilter(pt *apply.Partition) {
+	cfg, replica := &rn.env.Cfg, rn.env.PID
+	if cfg.Background == nil {
+		return
+	}
+	if piece := rn.reads.state.MissedActor(pt); piece != nil {
+		cfg.Background(func() {
+			piece.Read(cfg.Store)
+			cfg.System.Root.Send(replica, piece)
+		})
+	}
 }
 
 // readStates starts the waiting reads.

@@ -163,3 +163,17 @@ func TestReadAfterTheTermCountsForNoMemory(t *testing.T) {
 	p.want("batches", read(), 1)
 	p.want("memory", p.env.Active.Load(), 0)
 }
+
+func TestNewActorsWaitForNoRead(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a"))
+	read := p.holdStateReads()
+	for i := range 10 {
+		p.run(p.query().to(fmt.Sprint(i)))
+	}
+	p.want("pieces of the filter", read(), 1)
+	got := p.run(p.script("x").to("new"), p.script("y").to("newer"), p.query())
+	p.want("replies", got, "x y -")
+	p.want("batches", read(), 1)
+	p.want("replies after the read", got, "x y a")
+}

@@ -42,7 +42,7 @@ type summary struct {
 
 // partSummary is the filter of a partition whose index is ready; without a status, there is none.
 type partSummary struct {
-	bloom
+	valueFilter
 	status *messages.IndexStatus
 	// empty is set if the partition had no entries. Its index may be ready only because the kind has no actors.
 	empty bool
@@ -113,15 +113,15 @@ func (s *summary) candidates(span []*apply.Partition, matching *index.Selection)
 	if s == nil {
 		return span
 	}
-	probes := make([]probe, 0, 4)
+	probes := make([]shared.Probe, 0, 4)
 	for _, b := range matching.Branches {
 		for _, r := range b.Ranges {
-			probes = append(probes, probeOf(xxhash.Sum64(s.valuesOf(r.From[index.IDBytes:]))))
+			probes = append(probes, shared.ProbeOf(xxhash.Sum64(s.valuesOf(r.From[index.IDBytes:]))))
 		}
 	}
 	parts := s.parts[span[0].Offset:]
 	for i, pt := range span {
-		if p := &parts[i]; p.status == nil || p.mayHaveAny(probes) {
+		if p := &parts[i]; p.status == nil || slices.ContainsFunc(probes, p.words.MayHave) {
 			list = append(list, pt)
 		}
 	}
@@ -150,7 +150,7 @@ func (s *summary) note(e *messages.Entry) {
 // add adds a value to a partition's filter, or to the scan that builds it.
 func (s *summary) add(offset uint32, hash uint64) {
 	if p := &s.parts[offset]; p.status != nil {
-		p.add(probeOf(hash))
+		p.add(hash)
 		if p.room < 0 {
 			s.forget(offset)
 		}
@@ -206,7 +206,7 @@ func (s *summary) advance(pt *apply.Partition, status *messages.IndexStatus, bud
 	if err != nil {
 		return err
 	}
-	s.parts[pt.Offset] = partSummary{newBloom(s.scan.hashes), status, len(s.scan.hashes) == 0}
+	s.parts[pt.Offset] = partSummary{newValueFilter(s.scan.hashes), status, len(s.scan.hashes) == 0}
 	s.usage.Add(&s.env.Summaries, wordBytes*len(s.parts[pt.Offset].words))
 	s.missing--
 	s.scanNext()

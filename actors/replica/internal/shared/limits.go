@@ -36,8 +36,8 @@ type Limits struct {
 	// ones are passivated. Default 4096.
 	Activations int
 	// ActivationBytes limits the memory of a node's active actors, by estimate: 3 KiB each, three times the state,
-	// the timers, and the latest writes to buckets. Those that answer stale queries get another quarter. Default 512 MiB: 100,000
-	// actors with states of half a KiB take about 450 MiB.
+	// the timers, and the latest writes to buckets. Those that answer stale queries get another quarter, and so do the filters
+	// of stored actors. Default 512 MiB: 100,000 actors with states of half a KiB take about 450 MiB.
 	ActivationBytes int
 	// IdleAfter is how long an actor stays in memory without requests; a behavior may
 	// override it. Default 10 minutes.

@@ -1,0 +1,94 @@
+package apply
+
+import (
+	"bytes"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+)
+
+// filters spare a partition the search for new idempotency keys and new actors. Each is nil until it would have helped.
+type filters struct {
+	// allowed is false in offline tools, whose rows can change in other ways.
+	allowed bool
+	// All replicas read sessions. Only a master has a filter of actors.
+	sessions, actors *rowFilter
+}
+
+const (
+	// A node's filters grow to one part in filterShare of Limits.SessionBytes and Limits.ActivationBytes, in addition to those.
+	filterShare = 4
+	// The prices of pieces, in misses. A piece of sessions is small because it blocks the loop.
+	sessionPiece, actorPiece = 8, 32
+)
+
+// filterWords returns the limit for a filter of one of count partitions.
+func (pt *Partition) filterWords(limit, count int) int {
+	return max(pt.env.PerGroup(limit)/filterShare/count/8, 1)
+}
+
+// loadSessionFilter does one idempotency key's share of loading the filter. No write of rows may be pending.
+func (c *changes) loadSessionFilter() {
+	fs := &c.pt.filters
+	if !fs.allowed {
+		return
+	}
+	wordsMax := c.pt.filterWords(c.env.Cfg.Limits.SessionBytes, rows.Count(c.group.next))
+	if fs.sessions == nil || fs.sessions.outgrew(wordsMax) {
+		fs.sessions = newRowFilter(rows.SessionSpan(c.space))
+		fs.sessions.loaded = c.env.Planted("filter-starts-empty")
+	}
+	if piece := fs.sessions.missed(wordsMax, sessionPiece); piece != nil {
+		piece.Read(c.env.Cfg.Store)
+		piece.Deliver()
+	}
+}
+
+// MissedActor counts an actor that had no state. The caller must read and deliver the piece, unless that is nil.
+func (s *State) MissedActor(pt *Partition) *FilterPiece {
+	fs := &pt.filters
+	wordsMax := pt.filterWords(s.env.Cfg.Limits.ActivationBytes, s.served)
+	if fs.actors == nil || fs.actors.outgrew(wordsMax) {
+		if s.Writing() { // neither the pieces nor noteRows might see its rows
+			return nil
+		}
+		from := rows.Key(pt.Space, actorRows)
+		fs.actors = newRowFilter(from, rows.PrefixEnd(from))
+		fs.actors.loaded = s.env.Planted("actor-filter-starts-empty")
+	}
+	return fs.actors.missed(wordsMax, actorPiece)
+}
+
+// actorRows starts the relative keys of all actors.
+var actorRows = rows.RelativeKey(rows.ActorKey(0, actors.ActorID{}))[:1]
+
+// LacksActor reports whether the store certainly has no row at an actor's key.
+func (pt *Partition) LacksActor(key []byte) bool { return pt.filters.actors.lacks(key) }
+
+// DropActorFilters frees what only a master needs.
+func (s *State) DropActorFilters() {
+	for _, pt := range s.partitions {
+		pt.filters.actors = nil
+	}
+}
+
+// noteRows updates the filters with a write of rows.
+func (s *State) noteRows(ops []rows.Op) {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind == rows.DeleteRange {
+			continue
+		}
+		relative := rows.RelativeKey(op.Key)
+		isSession := rows.IsSession(relative)
+		if !isSession && !bytes.HasPrefix(relative, actorRows) {
+			continue
+		}
+		switch fs := &s.partitions[s.env.Group.Offset(rows.PartitionOf(op.Key))].filters; {
+		case isSession && fs.sessions != nil && !s.env.Planted("filter-misses-writes"):
+			fs.sessions = fs.sessions.written(op)
+		case !isSession && fs.actors != nil && !s.env.Planted("actor-filter-misses-writes"):
+			fs.actors = fs.actors.written(op)
+		}
+	}
+}
