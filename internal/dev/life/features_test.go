@@ -53,6 +53,7 @@ var features = []feature{
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
 	{"send with a reply", often, transfer},
+	{"chain of local sends", regularly, transferWithinTag},
 	{"rejected send", regularly, transferAndRefuse},
 	{"send to changing code", regularly, post},
 	{"ask and derived value", regularly, confirm},
@@ -125,13 +126,17 @@ func pay(u *use) error {
 	return u.commit(app.Pay, u.job(accounts[1:]...))
 }
 
-// payWithinTag takes one commit.
-func payWithinTag(u *use) error {
-	var accounts []string
+func (u *use) accountsWithinTag(count int) (accounts []string) {
 	tag := u.random.IntN(busyAccounts)
-	for _, n := range u.random.Perm(busyAccounts)[:2+u.random.IntN(2)] {
+	for _, n := range u.random.Perm(busyAccounts)[:count] {
 		accounts = append(accounts, fmt.Sprintf("%s{%d}%d", cohort(u.workload.step), tag, n))
 	}
+	return accounts
+}
+
+// payWithinTag takes one commit.
+func payWithinTag(u *use) error {
+	accounts := u.accountsWithinTag(2 + u.random.IntN(2))
 	u.expectPayment("", accounts)
 	return u.commit(app.Pay, u.job(accounts[1:]...))
 }
@@ -264,6 +269,12 @@ func lookUp(u *use) error {
 
 func transfer(u *use) error {
 	accounts := u.accounts(2)
+	return transferBetween(u, accounts[0], accounts[1])
+}
+
+// transferWithinTag has three turns, which may share one commit.
+func transferWithinTag(u *use) error {
+	accounts := u.accountsWithinTag(2)
 	return transferBetween(u, accounts[0], accounts[1])
 }
 
