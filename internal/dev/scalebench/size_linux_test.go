@@ -22,7 +22,9 @@ import (
 
 var (
 	keptDir = flag.String("dir", "", "absolute directory in which BenchmarkSize keeps its cluster, so that a later run can continue")
-	steps   = flag.String("steps", "seed,fill,restart,replace,index,verify,backup,restore,verify", "steps of BenchmarkSize")
+	steps   = flag.String("steps", "seed,fill,restart,replace,backup,restore,index,verify", "steps of BenchmarkSize")
+
+	debugListen = flag.String("debug-listen", "", "address for the Go profiles of one node of BenchmarkSize")
 )
 
 const (
@@ -80,10 +82,7 @@ func startSizeRun(b *testing.B) *sizeRun {
 	}
 	r := &sizeRun{cfg: chaos.ProcessConfig{
 		Program: self, Dir: cmp.Or(*keptDir, b.TempDir()), Nodes: 3, Partitions: cluster.DefaultPartitions,
-		// The default rate would hide what a move costs.
-		FlagsOf: func(int) []string {
-			return []string{"--memory", strconv.Itoa(sizeBudget/mib) + "MiB", "--move-rate", "1GiB"}
-		},
+		FlagsOf: sizeFlags,
 	}}
 	saved, err := os.ReadFile(r.path("progress.json"))
 	if err == nil {
@@ -97,6 +96,15 @@ func startSizeRun(b *testing.B) *sizeRun {
 	}
 	r.start(b)
 	return r
+}
+
+func sizeFlags(node int) []string {
+	// The default rate would hide what a move costs.
+	flags := []string{"--memory", strconv.Itoa(sizeBudget/mib) + "MiB", "--move-rate", "1GiB"}
+	if node == 1 && *debugListen != "" {
+		flags = append(flags, "--debug-listen", *debugListen)
+	}
+	return flags
 }
 
 func (r *sizeRun) start(b *testing.B) {
