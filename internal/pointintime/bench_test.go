@@ -42,7 +42,7 @@ func BenchmarkReplay(b *testing.B) {
 			runtime.GC()
 			heap, live, turns := uint64(0), []metrics.Sample{{Name: "/gc/heap/live:bytes"}}, uint64(0)
 			for b.Loop() {
-				s, err := a.Replay(b.Context(), Config{At: a.Latest(), Progress: func(uint64, time.Time) {
+				s, err := a.Replay(b.Context(), Config{At: a.Latest(), Progress: func(time.Time) {
 					metrics.Read(live)
 					heap = max(heap, live[0].Value.Uint64())
 				}})

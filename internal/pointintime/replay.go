@@ -33,8 +33,10 @@ type Config struct {
 	Mark func(Turn) bool
 	// Transactions, if set, gets the committed transactions of all actors after the base backup. It needs Only.
 	Transactions func(*Transaction)
-	// Progress, if set, gets the number of turns so far and the time of the newest.
-	Progress func(turns uint64, at time.Time)
+	// Loaded, if set, gets how much of the base backup has been read. That precedes all turns.
+	Loaded func(percent int)
+	// Progress, if set, gets the time of the newest turn so far.
+	Progress func(at time.Time)
 }
 
 // batchBytes of entries change the rows together. A larger batch writes a busy actor less often.
@@ -101,6 +103,9 @@ func (r *replay) run(ctx context.Context, onePartition bool, memory int) (err er
 	for p := r.logs.first; p <= r.logs.last; p++ {
 		if err := r.load(ctx, p); err != nil {
 			return fmt.Errorf("the base backup %s: %w", r.Base, err)
+		}
+		if r.cfg.Loaded != nil {
+			r.cfg.Loaded(int(100 * (p - r.logs.first + 1) / (r.logs.last - r.logs.first + 1)))
 		}
 	}
 	c := r.newCut(memory)
@@ -185,7 +190,7 @@ func (r *replay) apply(e *entry) error {
 		return err
 	}
 	if r.cfg.Progress != nil {
-		r.cfg.Progress(r.Turns, time.Unix(0, e.time))
+		r.cfg.Progress(time.Unix(0, e.time))
 	}
 	return r.flush()
 }

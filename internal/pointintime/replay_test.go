@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -334,5 +335,17 @@ func TestScratchWithoutDisk(t *testing.T) {
 	defer s.Close()
 	if err := fill(s, make([]byte, 64<<10)); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "TMPDIR") {
 		t.Errorf("got %v, want the error of the directory", err)
+	}
+}
+
+func TestLoadingTheBaseShowsProgress(t *testing.T) {
+	c := newCluster(t, 1, 4)
+	c.segment(5, 1)
+	for only, want := range map[actors.ActorID][]int{{}: {25, 50, 75, 100}, c.actor(3): {100}} {
+		var got []int
+		c.replay(c.open(), Config{At: at(1), Only: only, Loaded: func(percent int) { got = append(got, percent) }})
+		if !slices.Equal(got, want) {
+			t.Errorf("only %v: got the percentages %v, want %v", only, got, want)
+		}
 	}
 }

@@ -68,14 +68,9 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	if err != nil {
 		return FoundBackup{}, exit.Errorf(exit.Failed, "create a temporary directory: %w; TMPDIR selects another one", err)
 	}
-	progress := env.Progress()
-	state, err := a.Replay(ctx, pointintime.Config{At: s.At.Time, Only: s.Only, Progress: func(turns uint64, at time.Time) {
-		at = at.In(s.At.Time.Location())
-		progress.Update(fmt.Sprintf("replayed %s turns, up to %s", term.Thousands(int64(turns)), at.Format(time.DateTime)))
-	}})
-	progress.Clear()
+	state, err := env.Replay(ctx, a, pointintime.Config{At: s.At.Time, Only: s.Only})
 	if err != nil {
-		return FoundBackup{}, ExplainBackupError(err)
+		return FoundBackup{}, err
 	}
 	defer state.Close()
 	s.base = state.Base
@@ -95,7 +90,20 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 		return FoundBackup{}, err
 	}
 	found := FoundBackup{Location: filepath.Join(s.temporary, "backup"), Identities: []string{identity}, Encrypted: true}
+	defer env.ShowElapsed("writing the result to a temporary backup")()
 	return found, state.Save(ctx, found.Location, recipient)
+}
+
+// Replay replays an archive, and shows the progress. The caller closes the result.
+func (env *Env) Replay(ctx context.Context, a *pointintime.Archive, cfg pointintime.Config) (*pointintime.State, error) {
+	progress := env.Progress()
+	defer progress.Clear()
+	cfg.Loaded = func(percent int) { progress.Update(fmt.Sprintf("read %d%% of the base backup", percent)) }
+	cfg.Progress = func(at time.Time) {
+		progress.Update("read the archive up to " + at.Format(time.DateTime))
+	}
+	state, err := a.Replay(ctx, cfg)
+	return state, ExplainBackupError(err)
 }
 
 // DoubtAbout says why a replay may have put changes on the wrong side of a flag's time; empty if it has not.

@@ -194,7 +194,7 @@ func (g *restoreGuard) replay(ctx context.Context, later *laterTransactions) (er
 	}
 	named := func(p pointintime.Part) bool { return p.Changed && r.names(p.Actor) && !r.spares(p.Actor) }
 	ofKind := func(p pointintime.Part) bool { return p.Actor.Kind == r.id.Kind }
-	later.state, err = archive.Replay(ctx, pointintime.Config{
+	later.state, err = r.env.Replay(ctx, archive, pointintime.Config{
 		Since: later.from, At: archive.Latest(), Only: r.id,
 		Keep: func(t pointintime.Turn) (bool, error) {
 			r.revived.add(t, later.from)
@@ -207,7 +207,7 @@ func (g *restoreGuard) replay(ctx context.Context, later *laterTransactions) (er
 			}
 		},
 	})
-	return cli.ExplainBackupError(err)
+	return err
 }
 
 // open waits for the cluster's archive, and opens it.

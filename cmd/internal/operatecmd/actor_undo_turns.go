@@ -286,14 +286,11 @@ func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive
 
 // replayWith replays the archive from a backup before the period up to its end. The caller closes the result.
 func (s *turnSelection) replayWith(ctx context.Context, archive *pointintime.Archive, cfg pointintime.Config) (*pointintime.State, error) {
-	progress := s.env.Progress()
 	cfg.At = archive.Latest()
 	cfg.Since = s.since.Time
-	cfg.Progress = func(_ uint64, at time.Time) { progress.Update("read the archive up to " + clockText(at)) }
-	state, err := archive.Replay(ctx, cfg)
-	progress.Clear()
+	state, err := s.env.Replay(ctx, archive, cfg)
 	if err != nil {
-		return nil, cli.ExplainBackupError(err)
+		return nil, err
 	}
 	if m := state.Manifest(); checkLost(s.env, m.GetLost(), false) != nil || checkSkipped(s.env, m, cfg.Only, false) != nil {
 		state.Close()
