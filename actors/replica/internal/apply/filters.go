@@ -34,7 +34,7 @@ func (c *changes) loadSessionFilter() {
 		return
 	}
 	wordsMax := c.pt.filterWords(c.env.Cfg.Limits.SessionBytes, rows.Count(c.group.next))
-	if fs.sessions == nil || fs.sessions.outgrew(wordsMax) {
+	if fs.sessions == nil || !fs.sessions.fits(wordsMax) {
 		fs.sessions = newRowFilter(rows.SessionSpan(c.space))
 		fs.sessions.loaded = c.env.Planted("filter-starts-empty")
 	}
@@ -48,8 +48,8 @@ func (c *changes) loadSessionFilter() {
 func (s *State) MissedActor(pt *Partition) *FilterPiece {
 	fs := &pt.filters
 	wordsMax := pt.filterWords(s.env.Cfg.Limits.ActivationBytes, s.served)
-	if fs.actors == nil || fs.actors.outgrew(wordsMax) {
-		if s.Writing() { // neither the pieces nor noteRows might see its rows
+	if fs.actors == nil || !fs.actors.fits(wordsMax) {
+		if s.Writing() { // both the pieces and noteRows could miss the pending rows
 			return nil
 		}
 		from := rows.Key(pt.Space, actorRows)
@@ -63,7 +63,12 @@ func (s *State) MissedActor(pt *Partition) *FilterPiece {
 var actorRows = rows.RelativeKey(rows.ActorKey(0, actors.ActorID{}))[:1]
 
 // LacksActor reports whether the store certainly has no row at an actor's key.
-func (pt *Partition) LacksActor(key []byte) bool { return pt.filters.actors.lacks(key) }
+func (pt *Partition) LacksActor(key []byte) bool { return pt.lacks(pt.filters.actors, key) }
+
+// lacks asks a filter, unless the store has damage. A new row in a lost range would be unreadable, so the read before it must fail.
+func (pt *Partition) lacks(f *rowFilter, key []byte) bool {
+	return f.lacks(key) && len(rows.RecordedDamage(pt.env.Cfg.Store)) == 0
+}
 
 // DropActorFilters frees what only a master needs.
 func (s *State) DropActorFilters() {

@@ -75,8 +75,11 @@ func (f *rowFilter) add(hash uint64) {
 	f.room--
 }
 
-// outgrew reports whether the filter is far above a limit, which has shrunk.
-func (f *rowFilter) outgrew(wordsMax int) bool { return f.words > 2*wordsMax }
+// fits reports whether the filter is worth keeping under a limit, which changes with the node's free memory.
+func (f *rowFilter) fits(wordsMax int) bool {
+	overfull := f.room < 0
+	return f.words <= 2*wordsMax && (!overfull || wordsMax <= 2*f.words)
+}
 
 // written takes an operation on one row. A filter can't forget, so it returns nil once half of its rows are deleted.
 func (f *rowFilter) written(op *rows.Op) *rowFilter {

@@ -58,6 +58,9 @@ func TestFilterStaysWithinItsMemory(t *testing.T) {
 	f.useKeys(100, 200)
 	f.useKeys(200, 300)
 	f.check("words, loaded, lacking", "10,true,0", f.pt.filters.sessions.words, f.pt.filters.sessions.loaded, f.lacking(0, 300))
+	f.limits.SessionBytes *= 100
+	f.useKeys(300, 400)
+	f.check("it excludes most new keys once memory is back", "true", f.lacking(1000, 2000) > 980)
 }
 
 func TestFilterWaitsForRepairs(t *testing.T) {
@@ -144,4 +147,16 @@ func TestFilterGrowsToItsLimit(t *testing.T) {
 			t.Errorf("the filter has %d words, want %d", f.words, limit)
 		}
 	}
+}
+
+func TestFiltersHideNoLostRange(t *testing.T) {
+	f := newFixture(t)
+	f.useKeys(0, 10)
+	piece := f.nextPiece()
+	piece.Read(f.disk)
+	piece.Deliver()
+	f.check("the filters lack bob", "true,true", f.pt.LacksActor(rows.ActorKey(f.pt.Space, bob)), f.lacksSession("bob"))
+	f.disk.CorruptRange(rows.SpaceSpan(f.pt.Space))
+	f.check("a stored session finds the damage", "true", fails(f.pt.StoredSession("0")))
+	f.check("reads of missing rows fail", "true,true", fails(f.pt.StoredActor(bob)), fails(f.pt.StoredSession("bob")))
 }

@@ -191,7 +191,7 @@ func (s *Session) row() *messages.SessionRow {
 // any other error.
 func (pt *Partition) StoredSession(client string) (*Session, error) {
 	key := rows.SessionKey(pt.Space, client)
-	if pt.filters.sessions.lacks(key) {
+	if pt.lacks(pt.filters.sessions, key) {
 		return nil, nil
 	}
 	value, found, err := pt.env.Cfg.Store.Get(key)

@@ -17,8 +17,8 @@ import (
 // the actor runs no turn until it ends.
 type stateReads struct {
 	waiting []*stateRead
-	// running counts the batches in the background.
-	running int
+	// running counts the batches in the background, and pieces the reads for filters.
+	running, pieces int
 }
 
 // stateRead is the read of one actor's row.
@@ -45,8 +45,8 @@ const (
 	statesPerBatch = 64
 	// stateBatchBytes ends a batch early; its other reads wait for the next one.
 	stateBatchBytes = 512 << 10
-	// stateBatchesMax limits the threads that wait for the disk, per group.
-	stateBatchesMax = 8
+	// stateBatchesMax and filterPiecesMax limit the threads that wait for the disk, per group.
+	stateBatchesMax, filterPiecesMax = 8, 4
 )
 
 // awaitsState reports whether an inactive actor has to wait for its state, and requests it.
@@ -85,15 +85,28 @@ func (rn *runner) takeState(a *activation) (*messages.ActorRow, error) {
 // loadFilter does a new actor's share of loading the filter that spares later ones their read.
 func (rn *runner) loadFilter(pt *apply.Partition) {
 	cfg, replica := &rn.env.Cfg, rn.env.PID
-	if cfg.Background == nil {
+	if cfg.Background == nil || rn.stateReads.pieces == filterPiecesMax {
 		return
 	}
 	if piece := rn.reads.state.MissedActor(pt); piece != nil {
+		rn.stateReads.pieces++
 		cfg.Background(func() {
 			piece.Read(cfg.Store)
-			cfg.System.Root.Send(replica, piece)
+			cfg.System.Root.Send(replica, &pieceRead{rn, piece})
 		})
 	}
+}
+
+// pieceRead returns a piece of a filter to its replica.
+type pieceRead struct {
+	runner *runner
+	piece  *apply.FilterPiece
+}
+
+// Deliver also applies after a reset, which keeps the filters.
+func (p *pieceRead) Deliver() {
+	p.runner.stateReads.pieces--
+	p.piece.Deliver()
 }
 
 // readStates starts the waiting reads.
