@@ -54,8 +54,8 @@ type reads struct {
 	context                   uint64
 	// checks are the checks in flight, oldest first.
 	checks []readCheck
-	// scans are the lists and lookups that only wait for their share of the loop, oldest first.
-	scans []*read
+	// scans are the lists and lookups that only wait for their share of the loop.
+	scans scanQueue
 }
 
 // readCheck is a check in flight.
@@ -245,17 +245,14 @@ func (rs *reads) answerQuestion(rd *read) {
 		rd.ask()
 		return
 	}
-	rs.scans = append(rs.scans, rd)
+	rs.scans.push(rd)
 	rs.runScans()
 }
 
 // runScans answers the lists and lookups that this pass has room for.
 func (rs *reads) runScans() {
-	for len(rs.scans) > 0 && rs.env.MayScan() {
-		rd := rs.scans[0]
-		rs.scans[0] = nil
-		rs.scans = rs.scans[1:]
-		rd.ask()
+	for len(rs.scans.line) > 0 && rs.env.MayScan() {
+		rs.scans.pop().ask()
 	}
 }
 
@@ -303,9 +300,9 @@ func (rs *reads) reset() {
 			}
 		}
 	}
-	for _, rd := range rs.scans {
-		rs.ledger.answer(rd.held.req, rs.ledger.notMaster())
+	for len(rs.scans.line) > 0 {
+		rs.ledger.answer(rs.scans.pop().held.req, rs.ledger.notMaster())
 	}
-	rs.arrived, rs.asked, rs.scans = nil, nil, nil
+	rs.arrived, rs.asked = nil, nil
 	rs.confirmed, rs.checks = nil, nil
 }

@@ -215,3 +215,24 @@ func TestListsYieldToCalls(t *testing.T) {
 		p.wantSettled()
 	}
 }
+
+func TestListWaitsForOnlyOneCount(t *testing.T) {
+	p := newProbe(t)
+	p.env.Scanned(p.env.Cfg.Limits.ScanRows)
+	var lists []probeCall
+	for _, count := range []bool{true, true, true, true, false} {
+		list := p.inspection()
+		list.Question = &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "k", Count: count}}}
+		lists = append(lists, list)
+	}
+	got := p.run(lists...)
+	for _, want := range []string{"OK - - - -", "OK - - - OK", "OK OK - - OK"} {
+		p.env.Scans.PassEnded()
+		p.env.Scanned(p.env.Cfg.Limits.ScanRows) // which leaves room for one scan
+		p.Work()
+		p.want("replies", got, want)
+	}
+	p.End()
+	p.want("after the term", got, "OK OK NOT_MASTER NOT_MASTER OK")
+	p.wantSettled()
+}
