@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench effectbench fuzz sim seeds plants mistakes reach model docs dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life soak race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench effectbench fuzz sim seeds plants mistakes reach model docs dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GO_TEST       := bash .ci/explain $(GO) test
@@ -28,8 +28,9 @@ SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
 SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds|TestDisasters)$$
-# life: the duration.
+# life, soak: the duration.
 LIFE          ?= 5m
+SOAK          ?= 130m
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/... | grep -v -e /cluster/sim$$ -e /cmd$$ -e /internal/dev/)
 # race, slow: a pattern of tests to leave out.
@@ -257,6 +258,9 @@ upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back
 life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story; SECRET=true uses a cluster secret
 	@case '$(LIFE)' in [1-9]* | 0*[1-9]*) ;; *) echo 'LIFE must be a duration above zero, such as 5m'; exit 1 ;; esac
 	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED) -life.secret=$(or $(SECRET),false)
+
+soak: ## run all features on three nodes without faults for SOAK=130m, and check that memory, rows and disk level off
+	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestSoak$$' -args -life.soak=$(SOAK)
 
 vulnerabilities: ## look for known vulnerabilities in the code that the programs reach; needs the network
 	$(GOVULNCHECK) ./...

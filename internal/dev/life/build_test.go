@@ -1,6 +1,7 @@
 package life
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,6 +23,24 @@ func (l *life) build() {
 	if *only == "" {
 		l.released = testkit.OpenRelease(l.t, l.newestRelease()).Build(l.t, appFolder+"/program", appFolder)
 	}
+}
+
+// buildWithShortSessions makes the application's program with soakSessionTTL, for which nodes have no flag.
+func (l *life) buildWithShortSessions() {
+	limits, err := filepath.Abs(filepath.Join(testkit.Root, "actors/replica/internal/shared/limits.go"))
+	l.must(err)
+	source, err := os.ReadFile(limits)
+	l.must(err)
+	setting := regexp.MustCompile(`set\(&l\.SessionTTL, .*`)
+	if !setting.Match(source) {
+		l.t.Fatalf("%s does not set the default of SessionTTL", limits)
+	}
+	edited := l.site.path("limits.go")
+	l.must(os.WriteFile(edited, setting.ReplaceAll(source, fmt.Appendf(nil, "set(&l.SessionTTL, %d)", soakSessionTTL)), 0o600))
+	overlay := l.site.path("overlay.json")
+	l.must(os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, limits, edited), 0o600))
+	l.current = l.site.path("current")
+	testkit.Execute(l.t, testkit.Root, "go", "build", "-overlay", overlay, "-o", l.current, "./"+appFolder+"/program")
 }
 
 // newestRelease returns the last commit of RELEASES in the Makefile.

@@ -20,6 +20,9 @@
 // A seed repeats the story but not its timing, so a
 // failure keeps the story, the logs and the data, and prints their directory.
 //
+// 'make soak' runs the workload more slowly on three nodes, without any action, and checks the laws every five minutes.
+// Each resource and each type of row must level off.
+//
 // To add a feature, use it in package app, and list an operation in features. To add a command, run it in
 // one of the actions. Tests fail until each command, effect of a turn and type of row has its place.
 package life

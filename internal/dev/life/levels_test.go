@@ -20,17 +20,19 @@ type resource struct {
 	unit   float64
 	// slack is how far a node may be above the first level, in units.
 	slack float64
+	// noise is the growth that a soak always allows, in units.
+	noise float64
 }
 
 const mebibyte = 1 << 20
 
 var resources = []resource{
 	// The budget gives sessions and unwritten rows 9 MiB each, and logs are cached.
-	{"heap in MiB", "go_memstats_heap_alloc_bytes", mebibyte, 32},
-	{"goroutines", "go_goroutines", 1, 100},
-	{"descriptors", "process_open_fds", 1, 100},
+	{"heap in MiB", "go_memstats_heap_alloc_bytes", mebibyte, 32, 1},
+	{"goroutines", "go_goroutines", 1, 100, 5},
+	{"descriptors", "process_open_fds", 1, 100, 5},
 	// Stored replies stay for up to two hours. Logs, tables and their parity files are deleted late.
-	{"disk in MiB", "", mebibyte, 256},
+	{"disk in MiB", "", mebibyte, 256, 8},
 }
 
 // levels has the highest amount of each resource on any node, after each step.

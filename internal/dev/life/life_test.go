@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/client/member"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
@@ -44,6 +45,9 @@ type life struct {
 	// current and released are the builds of the application.
 	current, released string
 	archive           archive
+
+	// soakClient is set only in a soak. All workloads share it, because a new connection would hide the leaks of the old one.
+	soakClient *client.Client
 
 	ledger *ledger
 	// work is nil while no workload runs.
@@ -83,12 +87,12 @@ func TestLife(t *testing.T) {
 	l.build()
 	end := time.Now().Add(*duration)
 	if *only != "" || *secret {
-		l.found(l.current)
+		l.found(l.current, firstNodes)
 		for name := range strings.FieldsFuncSeq(*only, func(r rune) bool { return r == ',' }) {
 			l.take(actionNamed(t, strings.TrimSpace(name)))
 		}
 	} else {
-		l.found(l.released)
+		l.found(l.released, firstNodes)
 		for _, a := range upgradeActions {
 			l.take(a)
 		}
@@ -171,17 +175,17 @@ func (l *life) recordState() {
 }
 
 // found creates the cluster.
-func (l *life) found(program string) {
+func (l *life) found(program string, nodes int) {
 	l.must(l.site.deploy(deployment{program: program, release: app.Release{Schema: 1}, partitions: 12}))
 	if l.site.allUseSecret {
 		l.storeSecret()
 	} else {
 		l.run("certs", "init", "--host", "127.0.0.1")
 	}
-	for number := 2; number <= firstNodes; number++ {
+	for number := 2; number <= nodes; number++ {
 		l.issueCertificate("n" + strconv.Itoa(number))
 	}
-	l.must(l.site.open(l.ctx))
+	l.must(l.site.open(l.ctx, nodes))
 	l.heal()
 	l.subscribe()
 	l.eachFollower("the first relations", setUp)

@@ -113,9 +113,9 @@ func (s *site) deploy(d deployment) error {
 	return os.WriteFile(s.path("start"), []byte(script), 0o600)
 }
 
-func (s *site) open(ctx context.Context) (err error) {
+func (s *site) open(ctx context.Context, nodes int) (err error) {
 	s.Processes, err = chaos.StartProcesses(ctx, chaos.ProcessConfig{
-		Program: "sh", Prefix: []string{s.path("start")}, Dir: s.path("nodes"), Nodes: firstNodes, FlagsOf: s.flagsOf,
+		Program: "sh", Prefix: []string{s.path("start")}, Dir: s.path("nodes"), Nodes: nodes, FlagsOf: s.flagsOf,
 	})
 	s.members = s.Nodes()
 	return err

@@ -47,9 +47,15 @@ func (l *life) startWork() {
 		return
 	}
 	ctx, cancel := context.WithCancel(l.ctx)
-	w := &workload{life: l, client: l.dial(), step: l.step, cancel: cancel, ending: make(chan struct{})}
+	w := &workload{life: l, client: l.soakClient, step: l.step, cancel: cancel, ending: make(chan struct{})}
+	if !l.soaking() {
+		w.client = l.dial()
+	}
 	w.addresses = l.site.Addresses()
 	for _, f := range features {
+		if l.soaking() {
+			f.pause *= soakSlowdown
+		}
 		seed := l.random.Uint64()
 		wake := make(chan struct{})
 		w.wakers = append(w.wakers, wake)
@@ -183,7 +189,9 @@ func (l *life) abandonWork() {
 	l.work = nil
 	w.cancel()
 	w.callers.Wait()
-	w.client.Close()
+	if !l.soaking() {
+		w.client.Close()
+	}
 }
 
 // A use is the caller's side of one operation.
@@ -223,7 +231,7 @@ func (u *use) account() string {
 	}
 	step := u.workload.step
 	switch draw := u.random.IntN(200); {
-	case draw == 0:
+	case draw == 0 && !u.workload.life.soaking(): // these accounts grow for a whole life
 		return cohort(0) + strconv.Itoa(u.random.IntN(busyAccounts))
 	case draw < 30:
 		return cohort(max(step-1, 1)) + strconv.Itoa(u.random.IntN(quietAccounts))
