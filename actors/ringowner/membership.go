@@ -68,7 +68,7 @@ func (ms *membership) isRegistered(member *messages.Member) bool {
 func (ms *membership) registered(member *messages.Member) {
 	delete(ms.rejections, member.GetNodeId())
 	ms.observe(Event{Kind: Registered, Node: member.GetNodeId()})
-	ms.cfg.Logger.Info("member registered", "peer", member.GetName(), "peer_id", member.GetNodeId(), "boot", member.GetBoot())
+	ms.cfg.Logger.Info("member registered", "peer", member.GetNodeId(), "name", member.GetName(), "boot", member.GetBoot())
 }
 
 // batchMax limits a batch of registrations. Each node emits an event, and a turn's effects are limited.
@@ -131,7 +131,7 @@ func (ms *membership) onRegistered(member *messages.Member, reply *messages.Repl
 		ms.rejections[member.GetNodeId()] = reply.GetRejection().GetMessage()
 		ms.attempts[member.GetNodeId()] = attempt{ms.attempts[member.GetNodeId()].replaces, member, member}
 		ms.observe(Event{Kind: RegisterRefused, Node: member.GetNodeId(), Detail: reply.GetRejection().GetCode()})
-		ms.cfg.Logger.Warn("member registration rejected", "peer", member.GetName(), "peer_id", member.GetNodeId(),
+		ms.cfg.Logger.Warn("member registration rejected", "peer", member.GetNodeId(), "name", member.GetName(),
 			"code", reply.GetRejection().GetCode(), "reason", reply.GetRejection().GetMessage())
 	}
 }
@@ -182,7 +182,7 @@ func (ms *membership) updateStates() *command {
 		}
 		return newCommand(Stand.Name(), &messages.StandRequest{Node: id, State: state, Reason: reason}, func() {
 			ms.observe(Event{Kind: MemberStateChanged, Node: id, Detail: state.String()})
-			ms.cfg.Logger.Warn("member state changed", "peer", m.GetName(), "peer_id", id, "state", stateNames[state], "reason", reason)
+			ms.cfg.Logger.Warn("member state changed", "peer", id, "name", m.GetName(), "state", stateNames[state], "reason", reason)
 		})
 	}
 	return nil

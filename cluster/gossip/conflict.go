@@ -62,7 +62,7 @@ func (g *Gossip) resolveConflict(m *Member, yield bool, err error) {
 	g.mu.Unlock()
 	if !yield {
 		g.config.Logger.Warn("another process uses this node's name or ID; it must stop",
-			"peer", m.Name, "peer_id", m.NodeID, "address", m.GossipAddress)
+			"peer", m.NodeID, "name", m.Name, "address", m.GossipAddress)
 		return
 	}
 	g.mailbox.put(notice{kind: noticeConflictError, record: record{Member: *m}, err: err})

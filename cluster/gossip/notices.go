@@ -114,9 +114,9 @@ func (g *Gossip) log(e Event) {
 	case Trouble:
 		g.config.Logger.Error("gossip conflict", "cause", e.Err)
 	case MemberFailed:
-		g.config.Logger.Warn("member failed", "peer", m.Name, "peer_id", m.NodeID, "boot", m.Boot, "address", m.GossipAddress)
+		g.config.Logger.Warn("member failed", "peer", m.NodeID, "name", m.Name, "boot", m.Boot, "address", m.GossipAddress)
 	default:
 		g.config.Logger.Info("member changed",
-			"event", e.Kind.String(), "peer", m.Name, "peer_id", m.NodeID, "boot", m.Boot, "address", m.GossipAddress)
+			"event", e.Kind.String(), "peer", m.NodeID, "name", m.Name, "boot", m.Boot, "address", m.GossipAddress)
 	}
 }

@@ -11,8 +11,8 @@ import (
 // nodeKeys are the attributes of log lines that can have a node's ID.
 var nodeKeys = []string{"peer", "proposer", "master", "to"}
 
-// WithNames returns a logger that calls nodes by their names, so that the parts of a node need to know only their IDs.
-// The ID follows in a second attribute, such as peer_id, because a node that lost its disk returns under its old name.
+// WithNames returns a logger that adds the names of nodes, so that the parts of a node need to know only their IDs.
+// The name gets its own attribute, such as peer_name, because users' log filters rely on the ID in peer.
 func (d *Directory) WithNames(logger *slog.Logger) *slog.Logger {
 	return slog.New(namingHandler{logger.Handler(), d})
 }
@@ -42,8 +42,7 @@ func (h namingHandler) Handle(ctx context.Context, r slog.Record) error {
 			name = h.directory.nameOf(a.Value.String())
 		}
 		if name != "" {
-			named.AddAttrs(slog.String(a.Key, name))
-			a.Key += "_id"
+			named.AddAttrs(slog.String(a.Key+"_name", name))
 		}
 		named.AddAttrs(a)
 	}
