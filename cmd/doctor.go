@@ -61,7 +61,7 @@ machine, add the node's --config file, or its whole command line after
 // doctorSettings reads the settings of the node on this machine, if a command line or a
 // configuration has them.
 func (a *app) doctorSettings(r nodeapi.Remote, args []string) doctor.Config {
-	d := doctor.Config{Remote: r, AddrGiven: a.sources["addr"] != "", ConfigFile: a.configFile, Log: a.Err}
+	d := doctor.Config{Remote: r, AddrGiven: a.sources["addr"] != "", ConfigFile: a.configFile, Log: a.Err, Behaviors: a.Behaviors}
 	i, err := a.inspect(args)
 	if err != nil {
 		if len(args) > 0 || a.configFile != "" {

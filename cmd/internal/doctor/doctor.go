@@ -8,6 +8,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
@@ -28,6 +29,8 @@ type Config struct {
 	ConfigFile string
 	// Log gets what the node would log while it reads its files.
 	Log io.Writer
+	// Behaviors are those of this program.
+	Behaviors []*actors.Behavior
 }
 
 // doctor holds the inputs of the checks.
@@ -49,6 +52,9 @@ type Report struct {
 	Checks   []Finding `json:"checks"`
 }
 
+// unknownSettings is why a check that needs Config.Node is skipped.
+const unknownSettings = "the settings of this machine's node are unknown; add its --config FILE, or 'node' and its flags"
+
 // Examine runs all checks. The checks of the cluster are skipped if no node answered.
 func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 	d := &doctor{cfg, state}
@@ -69,7 +75,7 @@ func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 		v.Checks = append(v.Checks, Finding{Check: "settings", Result: Failure, Detail: d.SettingsErr.Error(), Fix: "correct the setting"})
 		add(nodeChecks, "the node's settings are invalid")
 	case d.Node == nil:
-		add(nodeChecks, "the settings of this machine's node are unknown; add its --config FILE, or 'node' and its flags")
+		add(nodeChecks, unknownSettings)
 	default:
 		add(nodeChecks, "")
 	}
@@ -78,6 +84,9 @@ func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 		add(clusterChecks, "no node answered")
 	} else {
 		add(clusterChecks, "")
+	}
+	if d.awaitsUpgrade() {
+		add(upgradeChecks, "")
 	}
 	for _, f := range v.Checks {
 		switch f.Result {

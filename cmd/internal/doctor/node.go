@@ -289,9 +289,8 @@ func (d *doctor) checkSecretFiles(context.Context) Finding {
 	return worstOr(findings, passed("other users cannot read %s", term.Quantity(len(files), "file")))
 }
 
-// checkTokens reads the node's access file. Only tokens expire there; their secrets are
-// hashed.
-func (d *doctor) checkTokens(context.Context) Finding {
+// checkAccessFile reads the node's access file, and passes it to a check.
+func (d *doctor) checkAccessFile(check func(*access.File) Finding) Finding {
 	name := d.Node.AccessFile
 	if name == "" && d.Node.CertsDir != "" {
 		name = filepath.Join(d.Node.CertsDir, certdir.AccessFile)
@@ -303,6 +302,13 @@ func (d *doctor) checkTokens(context.Context) Finding {
 	if err != nil {
 		return failure("correct the file; a running node keeps the previous rules", "%v", err)
 	}
+	return check(f)
+}
+
+func (d *doctor) checkTokens(context.Context) Finding { return d.checkAccessFile(expiringTokens) }
+
+// expiringTokens checks the only entries of an access file that expire.
+func expiringTokens(f *access.File) Finding {
 	var findings []Finding
 	for _, t := range f.Tokens {
 		switch left := time.Until(t.Expires.Time); {

@@ -55,8 +55,23 @@ func (l *life) upgrade() {
 		l.redeploy(func(d *deployment) { d.program = l.current })
 		l.restart(node)
 	}
+	l.checkUpgradeAdvice()
 	l.finalize()
+	if o := l.try("doctor"); strings.Contains(o.stdout, "upgrade: ") {
+		l.t.Fatalf("true: the upgrade is finalized, but %s", o)
+	}
 	restore()
+}
+
+// checkUpgradeAdvice checks that doctor names the operator, who has made backups, but not the nodes, which have a schedule.
+func (l *life) checkUpgradeAdvice() {
+	l.await("true: doctor's advice for the upgrade", func() error {
+		o := l.attempt(l.ctx, "doctor", "-o", "json")
+		if !strings.Contains(o.stdout, `recently done by admin at 127.0.0.1"`) {
+			return errors.New(o.stdout)
+		}
+		return nil
+	})
 }
 
 func (l *life) finalize() {
