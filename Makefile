@@ -53,8 +53,8 @@ REACH         ?= 2h
 RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d 909014db
 # upgrade, breaking: the releases to check.
 RELEASE       ?= $(RELEASES)
-# fuzz: the time for each target.
-FUZZTIME      ?= 60s
+# fuzz, sim: the time in minutes. nightly: that of each open-ended step.
+BUDGET        ?=
 # scalebench, stress: how often to run each benchmark or test.
 RUNS          ?=
 # stress: the number of busy processes.
@@ -94,7 +94,7 @@ dev: ## build the program, and start three nodes with the flags ARGS
 check: ## run the checks that the changes since BASE=main affect
 	@.ci/check $(BASE)
 
-nightly: ## run all checks that CI leaves out; it resumes after an interruption or a failure
+nightly: ## run all checks that CI leaves out, with BUDGET=30 minutes for each open-ended one; it resumes after an interruption or a failure
 	.ci/run -r '$(PROGRESS)/$(SOURCE)' nightly && rm -rf '$(PROGRESS)'
 
 help: ## list the targets
@@ -356,15 +356,15 @@ effectbench: ## price each effect of a turn beside PostgreSQL and JetStream, wit
 	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
 	@exec '$(TMP)/writebench' -effects all -warmup 500ms -duration 2s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
 
-fuzz: ## run each fuzz target for FUZZTIME
-	@for target in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \
-	  for f in $$($(GO) test -list '^Fuzz' $$target | grep '^Fuzz'); do \
-	    echo "$$target $$f"; $(GO) test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) $$target || exit 1; \
-	  done; \
-	done
+fuzz: ## divide BUDGET=30 minutes among the fuzz targets
+	GO=$(GO) .ci/fuzz $(or $(BUDGET),30)
 
-sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
+sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or as many as fit into BUDGET minutes, or repeat SEED=n
+ifneq ($(if $(SEED),,$(BUDGET)),)
+	$(GO) test -exec "'$(CURDIR)/.ci/simulate' $(BUDGET) $(FIRST)" -count=1 -timeout 0 ./cluster/sim -v -run '$(SIM)'
+else
 	$(call resumable,subtests,./cluster/sim -v -run '$(SIM)' -args $(if $(SEED),-sim.seed=$(SEED),-sim.first=$(FIRST) -sim.seeds=$(SEEDS)))
+endif
 
 seeds: ## repeat the simulations that once failed
 	GO=$(GO) .ci/seeds

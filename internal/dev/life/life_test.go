@@ -104,8 +104,8 @@ func TestLife(t *testing.T) {
 		l.take(deck[0])
 	}
 	l.eachFollower("the lasting watches", func(u *use, f follower) error { return u.deleteChild(f, lastingChild) })
-	t.Logf("%d actions and %d operations obeyed all laws\n%s%s%s",
-		l.step, l.ledger.count, l.levels.report(), l.coverage.report(), l.ledger.excuses.report())
+	t.Logf("covered: %d actions and %d operations, with the seed %d\n%s%s%s",
+		l.step, l.ledger.count, seed, l.levels.report(), l.coverage.report(), l.ledger.excuses.report())
 }
 
 // shuffled returns each action once, so that a long life takes them all.

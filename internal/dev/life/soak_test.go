@@ -66,7 +66,7 @@ func TestSoak(t *testing.T) {
 		l.saveHeapProfile()
 		t.Logf("%v, %d operations: %s", elapsed, l.ledger.count, all.newest())
 	}
-	t.Logf("%d operations obeyed all laws\n%s", l.ledger.count, all.report())
+	t.Logf("covered: %d operations in %v\n%s", l.ledger.count, *soakTime, all.report())
 	l.must(all.check())
 }
 

@@ -2,6 +2,8 @@ package tidy
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -98,6 +100,7 @@ func TestEveryStepRuns(t *testing.T) {
 	for script, want := range map[string][]string{
 		`schedule`:                  ci,
 		`run setup $(list_jobs ci)`: ci,
+		`schedule_night`:            nightly,
 		`run nightly`:               nightly,
 		`run $(list_jobs nightly)`:  nightly,
 	} {
@@ -109,7 +112,7 @@ func TestEveryStepRuns(t *testing.T) {
 
 func TestJobsFitGitHubsLimit(t *testing.T) {
 	minutes := map[string]int{}
-	for line := range strings.Lines(withSteps(t, `step() { echo "$2 $4"; }; steps`)) {
+	for line := range strings.Lines(withSteps(t, `BUDGET=; step() { echo "$2 $4"; }; steps`)) {
 		var job string
 		var limit int
 		if _, err := fmt.Sscan(line, &job, &limit); err != nil {
@@ -175,10 +178,20 @@ func TestLargeProgramsAreLinkedOnce(t *testing.T) {
 	}
 }
 
+// runWithRecord returns a function that runs a variant of .ci/run and checks its result. Its runs share a record.
+func runWithRecord(t *testing.T, script string) func(args string, passes bool, pattern string) {
+	record := filepath.Join(t.TempDir(), "record")
+	return func(args string, passes bool, pattern string) {
+		t.Helper()
+		out, ok := shell(t, script, append([]string{"-r", record}, strings.Fields(args)...)...)
+		if ok != passes || !regexp.MustCompile(`(?s)`+pattern).MatchString(out) {
+			t.Errorf(".ci/run %s succeeded: %t; want %t and %q in:\n%s", args, ok, passes, pattern, out)
+		}
+	}
+}
+
 func TestRunReportsAndResumes(t *testing.T) {
-	dir := t.TempDir()
-	record := filepath.Join(dir, "record")
-	fixed := filepath.Join(dir, "fixed")
+	fixed := filepath.Join(t.TempDir(), "fixed")
 	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
 		steps() {
 			step ci pair fixable 1 cat %q
@@ -186,13 +199,7 @@ func TestRunReportsAndResumes(t *testing.T) {
 			step ci alone stuck 0.001 sleep 60
 		}
 		main "$@"`, fixed)
-	expect := func(args string, passes bool, pattern string) {
-		t.Helper()
-		out, ok := shell(t, script, append([]string{"-r", record}, strings.Fields(args)...)...)
-		if ok != passes || !regexp.MustCompile(`(?s)`+pattern).MatchString(out) {
-			t.Errorf(".ci/run %s succeeded: %t; want %t and %q in:\n%s", args, ok, passes, pattern, out)
-		}
-	}
+	expect := runWithRecord(t, script)
 	expect("good typo", false, `^[^=]*typo is not a set, job or step[^=]*$`)
 	expect("fixable", false, `=== why fixable failed\n.*\ncat: [^\n]*fixed[^\n]*\n0 passed, 1 failed\n$`)
 	expect("ci", false, `FAILED: fixable .*\nit ran\n.*passed: good \(\d+ s; CPU .*at its limit .*: stuck .*\n1 passed, 2 failed\n$`)
@@ -200,6 +207,41 @@ func TestRunReportsAndResumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("pair", true, `passed: fixable .*\npassed earlier: good\n.*\n2 passed, 0 failed\n$`)
+}
+
+func TestOfflineStepIsNeverPassed(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
+		export no_proxy='*'
+		steps() {
+			step nightly scan scan 1 .ci/online %s echo scanned
+			step nightly sim sim 1 echo '  a_test.go:1: covered: 3 seeds'
+		}
+		main "$@"`, server.URL)
+	runWithRecord(t, script)("scan", true, `\nscanned\n.*\n1 passed, 0 failed\n$`)
+	server.Close()
+	expect := runWithRecord(t, script)
+	expect("scan", false, `\n0 passed, 0 failed, 1 not run\n$`)
+	expect("scan sim", true, `\nNOT RUN: scan .*\npassed: sim .*; covered 3 seeds\n1 passed, 0 failed, 1 not run\n$`)
+	expect("scan sim", true, `\nNOT RUN: scan .*\npassed earlier: sim; covered 3 seeds\n`)
+}
+
+func TestSimulationsEndWithTheirBudgetOrAFailure(t *testing.T) {
+	const failsFromSeed9 = `.ci/simulate "$1" 7 sh -c 'echo "$0"; [ "${1#*=}" -lt 9 ]' "$2"`
+	for _, c := range []struct {
+		minutes, output, want string
+		passes                bool
+	}{
+		{"0", "PASS", "ok: seed 7\ncovered: seeds 7 to 7, 1 in all\n", true},
+		{"60", "PASS", "seed 9 failed; repeat it with: make sim FIRST=9 SEEDS=1\n", false},
+		{"0", "testing: warning: no tests to run", "seed 7 failed", false},
+		{"2h", "PASS", "must be a number of minutes", false},
+	} {
+		if out, ok := shell(t, failsFromSeed9, c.minutes, c.output); ok != c.passes || !strings.Contains(out, c.want) {
+			t.Errorf("%+v: succeeded: %t, with the output %q", c, ok, out)
+		}
+	}
 }
 
 func TestCheckSelectsWhatAChangeAffects(t *testing.T) {
