@@ -33,18 +33,23 @@ func retiredPath(dir string, boot uint64, diverged bool) string {
 	return filepath.Join(dir, name)
 }
 
-// divergedStores returns the absolute paths of the retired stores with writes that the cluster may lack.
-func divergedStores(dir string) (paths []string) {
+// retiredStores returns the absolute paths of all retired stores, and of those with writes that the cluster may lack.
+func retiredStores(dir string) (all, diverged []string) {
 	entries, _ := os.ReadDir(dir) // a node in memory has no directory, and the store reports a failing disk
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), retiredPrefix) && strings.HasSuffix(e.Name(), divergedSuffix) {
-			paths = append(paths, filepath.Join(dir, e.Name()))
+		if !strings.HasPrefix(e.Name(), retiredPrefix) {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		all = append(all, path)
+		if strings.HasSuffix(path, divergedSuffix) {
+			diverged = append(diverged, path)
 		}
 	}
-	return paths
+	return all, diverged
 }
 
 // replicaKeeper copies diverged replicas into a retired store. Setting the whole store aside would cost the node's other groups a vote.

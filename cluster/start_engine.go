@@ -72,7 +72,7 @@ func (p *parts) startEngine(o *opening) error {
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
-		DivergedStores: func() []string { return divergedStores(p.cfg.Dir) },
+		RetiredStores: func() (all, diverged []string) { return retiredStores(p.cfg.Dir) },
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

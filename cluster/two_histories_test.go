@@ -188,7 +188,7 @@ func testWritesOfARemovedMajorityAreReported(t *testing.T) {
 		}
 	}
 	m.start("n2", "n3")
-	stores := divergedStores(filepath.Join(m.cfg.Dir, "n2"))
+	_, stores := retiredStores(filepath.Join(m.cfg.Dir, "n2"))
 	if len(stores) != 1 || !hasKey(t, stores[0], "later") {
 		t.Fatalf("set aside: %v, want one store with the write", stores)
 	}
@@ -207,7 +207,7 @@ func testDivergedReplicaIsCopied(t *testing.T) {
 	copied := make(chan struct{})
 	m.Node("n1").keeper.keep(1, func() { close(copied) })
 	await(t, "the copy", copied)
-	if stores := divergedStores(filepath.Join(m.disk, "n1")); len(stores) != 1 || !hasKey(t, stores[0], "abandoned") {
+	if _, stores := retiredStores(filepath.Join(m.disk, "n1")); len(stores) != 1 || !hasKey(t, stores[0], "abandoned") {
 		t.Errorf("set aside: %v, want one store with the write", stores)
 	}
 }

@@ -49,6 +49,8 @@ type Status struct {
 	Alerts []Alert `json:"alerts,omitempty"`
 	// Damage is nil if this node knows of no damage on its disk.
 	Damage *Damage `json:"damage,omitempty"`
+	// RetiredStores are the directories of data that this node has set aside. Erasures don't reach them.
+	RetiredStores []string `json:"retired_stores,omitempty"`
 	// Backup is set on the ring owner of a cluster with a backup schedule.
 	Backup *BackupStatus `json:"backup,omitempty"`
 

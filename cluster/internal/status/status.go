@@ -59,8 +59,8 @@ type Config struct {
 	DeliveryAlerts func() []apitypes.Alert
 	// Backups sums up the scheduled backups, if this node writes them.
 	Backups func() (*apitypes.BackupStatus, []apitypes.Alert)
-	// DivergedStores returns the paths of data that was set aside with writes that the cluster may lack. It reads the disk.
-	DivergedStores func() []string
+	// RetiredStores returns the paths of data that was set aside, and those with writes that the cluster may lack. It reads the disk.
+	RetiredStores func() (all, diverged []string)
 	// Failure returns the error that stopped the node, or nil.
 	Failure func() error
 }
@@ -136,7 +136,9 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 	}
 	status.Alerts = append(status.Alerts, taskAlerts(tasks, status.Name)...)
 	status.Alerts = append(status.Alerts, conflictAlerts(status, s.Conflicts)...)
-	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, r.cfg.DivergedStores())...)
+	retired, diverged := r.cfg.RetiredStores()
+	status.RetiredStores = retired
+	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, diverged)...)
 	status.Reasons = status.Unready()
 	status.Cluster = operator.Judge(status)
 	return status, nil

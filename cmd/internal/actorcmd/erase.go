@@ -56,7 +56,7 @@ func (ec *erasureCommand) connect() (*nodeapi.Client, error) {
 type erased struct {
 	protocol.ErasureRequest
 	protocol.ErasureReceipt
-	// Complete is set if the command saw that no node's files have the data.
+	// Complete is set if the command saw that no node's files have the data, apart from retired stores.
 	Complete bool `json:"complete"`
 	// Descendants are the other runs that the command has erased, as KIND/ID.
 	Descendants []string `json:"descendants,omitempty"`
@@ -182,6 +182,7 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 			return err
 		}
 		result.Complete = true
+		rest = ec.warnOfRetiredStores(ctx, nodes) + rest
 	}
 	return ec.env.Print(&ec.out, result, func(p *term.Page) {
 		if result.Complete {
@@ -234,8 +235,12 @@ func (ec *erasureCommand) show(ctx context.Context, wait bool) error {
 	if err != nil {
 		return err
 	}
+	var exception string
+	if s.Complete && !s.Newest.IsZero() {
+		exception = ec.warnOfRetiredStores(ctx, nodes)
+	}
 	names := cli.Names(s.Pending, func(p protocol.ErasurePartition) string { return strconv.FormatUint(p.Partition, 10) })
-	switch err := ec.env.Print(&ec.out, s, func(p *term.Page) { erasuresText(p, &s) }, names); {
+	switch err := ec.env.Print(&ec.out, s, func(p *term.Page) { erasuresText(p, &s, exception) }, names); {
 	case err != nil || s.Complete:
 		return err
 	case len(s.Unanswered) > 0:
@@ -352,12 +357,12 @@ func nodeText(n protocol.ErasureNode) string {
 	return n.Name
 }
 
-func erasuresText(p *term.Page, s *protocol.ErasureStatus) {
+func erasuresText(p *term.Page, s *protocol.ErasureStatus, exception string) {
 	switch {
 	case s.Complete && s.Newest.IsZero():
 		p.Linef("no actor has been erased")
 	case s.Complete:
-		p.Linef("complete: the erased data has left the files of all nodes")
+		p.Linef("complete: the erased data has left the files of all nodes%s", exception)
 	case len(s.Pending) > 0:
 		var rows [][]string
 		for _, part := range s.Pending {
