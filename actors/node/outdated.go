@@ -30,17 +30,17 @@ func (e *OldCopyError) Error() string {
 	if e.Witness == "" {
 		return e.Reason
 	}
+	// The directory may have the only copy of some writes, so nobody must be told to empty it.
+	const next = "when this node restarts, it sets its data aside and joins as a new node"
 	if e.Reason != "" {
-		return fmt.Sprintf("the data directory is an outdated copy: %s (reported by %s); "+
-			"start this node with an empty data directory to join as a new node", e.Reason, e.Witness)
+		return fmt.Sprintf("the data directory is an outdated copy: %s (reported by %s); %s", e.Reason, e.Witness, next)
 	}
 	if e.Former != "" {
-		return fmt.Sprintf("%s reports that this node was removed from the cluster (%s); "+
-			"start it with an empty data directory to join as a new node", e.Witness, e.Former)
+		return fmt.Sprintf("%s reports that this node was removed from the cluster (%s); %s", e.Witness, e.Former, next)
 	}
 	return fmt.Sprintf("the data directory is an outdated copy: it has synced write %d of boot %d, but %s has seen write %d of boot %d; "+
-		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node",
-		e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
+		"if it is not a copy, its disk has lost synced writes; %s",
+		e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot, next)
 }
 
 // rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise the next
