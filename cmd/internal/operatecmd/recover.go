@@ -343,11 +343,23 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 	if len(v.Lost) > 1 {
 		env.Say("keep them stopped while this cluster is down: together, they would serve the abandoned data")
 	}
+	warnOfRevocations(env, r, "the remaining nodes may have missed changes of the access file")
 	if len(gone) > 0 {
 		return exit.Errorf(exit.Failed, "no replica left of %s; restore a backup into a new cluster, "+
 			"or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))
 	}
 	return nil
+}
+
+// warnOfRevocations follows a command after which the nodes' access file may be outdated. No node can know what it lacks.
+func warnOfRevocations(env *cli.Env, r *nodeapi.Remote, cause string) {
+	// The command has succeeded with these credentials. Without any, the cluster has no access file.
+	tls, _ := r.TLSConfig()
+	token, _ := r.Token()
+	if tls != nil || token != "" {
+		env.Say("warning: %s, so revoked credentials may work again; check 'ringmaster access list' on a node, and revoke them again",
+			cause)
+	}
 }
 
 // stillListed names the lost nodes that stay in the ring's table after a recovery, because they have replicas of other

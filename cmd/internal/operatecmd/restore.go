@@ -94,6 +94,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 		}
 		return err
 	}
+	warnOfRevocations(env, r, "a backup does not include the access file")
 	m := done.Manifest
 	p := env.Page()
 	switch {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -136,6 +137,9 @@ func (l *life) recoverWithout(lost []string, since time.Time) {
 		o := l.attempt(l.ctx, "recover", "apply", "--confirm", p.Confirm)
 		if o.code == cmd.ExitUsage {
 			return o.err() // the plan has changed
+		}
+		if o.code == cmd.ExitOK && !strings.Contains(o.stderr, "revoked credentials may work again") {
+			l.t.Fatalf("true: the recovery does not warn of lost revocations: %s", o)
 		}
 		return nil
 	})
