@@ -147,6 +147,10 @@ func TestEveryStateHasAnEnd(t *testing.T) {
 			t.Fatalf("an interrupted restore ends with %d: %s", code, said)
 		}
 		s := empty.open(apitypes.OpenRestore)[0]
+		code, _, said := empty.interrupted("", "backup", "create", backup+"2", "--attempts", "1")
+		if code == 0 || !strings.Contains(said, "is being restored") {
+			t.Errorf("a backup during a restore ends with %d: %s", code, said)
+		}
 		if which == 0 {
 			empty.end(s, slices.Index(s.EndedBy, "ringmaster restore --abort"))
 		} else {

@@ -173,6 +173,11 @@ func randomID() string {
 // masters were paused before the first was released and no pause had ended. So the snapshot
 // is of one point in time: no partition has received a send that another has not sent yet.
 func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) error {
+	for _, state := range s.topology.status.OpenStates {
+		if state.Kind == apitypes.OpenRestore { // the masters would refuse without a reason
+			return fmt.Errorf("%s; see 'ringmaster status'", state.Text)
+		}
+	}
 	begin := time.Now()
 	wanted := 0
 	for _, partitions := range s.masters {
