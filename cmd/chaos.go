@@ -173,6 +173,12 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 
 // selectScenarios applies --scenario.
 func (cfg *chaosConfig) selectScenarios(env *cli.Env) (err error) {
+	for _, s := range env.Scenarios {
+		isWorkload := chaos.Workloads()[s.Name] != "" || env.Behavior(s.Name) != nil
+		if !isWorkload && slices.Contains(cfg.Workloads, s.Name) {
+			return fmt.Errorf("%q is a scenario; use --scenario instead of --workload", s.Name)
+		}
+	}
 	if len(cfg.scenarios) == 0 && len(cfg.Workloads) > 0 {
 		return nil
 	}
