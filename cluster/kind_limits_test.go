@@ -89,6 +89,7 @@ func testTokenForOneKindOnEveryRoute(t *testing.T) {
 	for _, line := range []string{
 		"GET /v1/tasks?kind=spy", "GET /v1/tasks?key=a", "GET /v1/recover/transactions?group=1&from=1",
 		"POST /v1/failing/discard?all=true", "POST /v1/failing/retry?all=true&kind=spy",
+		"GET /v1/topics?name=news/a", "GET /v1/topics?name=lounge%2Fa&kind=lounge",
 	} {
 		w.expect(w.token, httpRequest(line, ""), http.StatusForbidden, "needs access to")
 	}
@@ -107,6 +108,23 @@ func testTokenForOneKindOnEveryRoute(t *testing.T) {
 		if strings.Contains(rule.Route, " /") {
 			w.tryWithKinds(rule.Route)
 		}
+	}
+}
+
+func TestTokenForOneKindSeesNoOtherKeysInItsHistory(t *testing.T) {
+	inVirtualTime(t, testTokenForOneKindSeesNoOtherKeysInItsHistory)
+}
+
+func testTokenForOneKindSeesNoOtherKeysInItsHistory(t *testing.T) {
+	w, _ := startLimited(t)
+	w.reload(access.PutToken(w.file, access.Token{
+		Name: "spies", Hash: access.HashOf("spies"), Grant: access.Grant{Kinds: []string{"spy"}, ReadState: true},
+	}))
+	_, err := spyStart.Call(within(t, patience), w.dial("admin"), "a", wrapperspb.String(""))
+	w.must(err)
+	_, text := w.do("spies", httpRequest("GET /v1/actors/spy/a/history?show=states", ""))
+	if !strings.Contains(text, "news/(hidden)") || strings.Contains(text, "news/a") || strings.Contains(text, "lounge/eu") {
+		t.Errorf("got %s", text)
 	}
 }
 

@@ -3,6 +3,8 @@ package api
 import (
 	"bytes"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
@@ -30,6 +32,10 @@ func lacksKind(r *http.Request, i *access.Identity, rule access.Rule) string {
 	switch rule.Route {
 	case "POST " + apitypes.FailingPath + "/retry", "POST " + apitypes.FailingPath + "/discard":
 		needsKind = true
+	case "GET " + apitypes.TopicsPath:
+		if slices.ContainsFunc(query["name"], func(name string) bool { return strings.Contains(name, "/") }) {
+			return "access to all kinds to select a topic by its key"
+		}
 	case "GET /v1/recover/transactions":
 		return "access to all kinds"
 	}

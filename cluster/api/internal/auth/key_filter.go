@@ -35,8 +35,11 @@ type KeyFilter struct {
 var (
 	// keyStart matches the text before a key: KIND/, "topic NAME/", or a parameter in the audit log.
 	keyStart = regexp.MustCompile(`(\btopics? [^/:;]*?)?([\w.-]+)/|\bkey=`)
-	// nameFields always name actors or topics, even of a kind that no node serves any more.
-	nameFields = []string{"actor", "actors", "waits_for", "full_topic_names"}
+	// actorInteraction matches the text before KIND/KEY in the interactions of a turn, and topicInteraction that before a topic.
+	actorInteraction = regexp.MustCompile(`^(notified|(started|stopped) watching) `)
+	topicInteraction = regexp.MustCompile(`^(published to|subscribed to|unsubscribed from) `)
+	// nameFields name actors if they have a slash, even of a kind that no node serves any more.
+	nameFields = []string{"actor", "actors", "waits_for", "from", "to"}
 	// ownFields have the data of an actor that the client may read.
 	ownFields = []string{"key", "state", "payload", "request", "reply", "changes"}
 )
@@ -75,11 +78,16 @@ func (f KeyFilter) Apply(i *access.Identity, text []byte) ([]byte, error) {
 }
 
 func (f KeyFilter) hide(i *access.Identity, field, text string) string {
-	if kind, _, found := strings.Cut(text, "/"); found && slices.Contains(nameFields, field) {
-		if hasKind(i, kind) {
+	head, _, hasKey := strings.Cut(text, "/")
+	switch interaction := field == "interactions"; {
+	case !hasKey:
+	case field == "full_topic_names", interaction && topicInteraction.MatchString(head):
+		return head + "/" + HiddenKey // even if the topic is named like one of the client's kinds
+	case slices.Contains(nameFields, field), interaction && actorInteraction.MatchString(head):
+		if hasKind(i, actorInteraction.ReplaceAllString(head, "")) {
 			return text
 		}
-		return kind + "/" + HiddenKey
+		return head + "/" + HiddenKey
 	}
 	for _, at := range keyStart.FindAllStringSubmatchIndex(text, -1) {
 		isActor := at[2] < 0 && at[4] >= 0

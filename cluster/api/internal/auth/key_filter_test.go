@@ -20,6 +20,16 @@ func TestKeyFilter(t *testing.T) {
 		`["the topic news/a is full"]`:          `["the topic news/(hidden)"]`,
 		`["9 full topics (such as a, b/c)"]`:    `["9 full topics (such as a, b/(hidden)"]`,
 		`{"target":"key=a"}`:                    `{"target":"key=(hidden)"}`,
+
+		`{"interactions":["published to news","notified room/1","asked doc.Get"]}`: "",
+
+		`{"interactions":["published to news/a"]}`:        `{"interactions":["published to news/(hidden)"]}`,
+		`{"interactions":["subscribed to room/a"]}`:       `{"interactions":["subscribed to room/(hidden)"]}`,
+		`{"interactions":["unsubscribed from news/a/b"]}`: `{"interactions":["unsubscribed from news/(hidden)"]}`,
+		`{"interactions":["notified removed/a"]}`:         `{"interactions":["notified removed/(hidden)"]}`,
+		`{"interactions":["stopped watching removed/a"]}`: `{"interactions":["stopped watching removed/(hidden)"]}`,
+		`{"from":"removed/a","to":"removed/b"}`:           `{"from":"removed/(hidden)","to":"removed/(hidden)"}`,
+		`{"full_topic_names":["news","room/a"]}`:          `{"full_topic_names":["news","room/(hidden)"]}`,
 	} {
 		got, err := filter.Apply(&access.Identity{Kinds: []string{"room"}}, []byte(text))
 		if err != nil || string(got) != cmp.Or(want, text) {
