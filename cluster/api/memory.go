@@ -42,7 +42,7 @@ const newConnectionShare, windowShare = 2, 4
 // flight when large calls begin to wait.
 func linkUnreadMax(l *Limits) int { return max(l.CallBytes/2*3*dispatch.UnreadShare, l.LinkUnread/2) }
 
-// countUnstarted counts the streams of HTTP/2 that have not started as incomplete requests.
+// countUnstarted counts the streams of HTTP/2 that wait outside a handler as incomplete requests.
 func countUnstarted(incomplete *dispatch.Evictor) h2.Counter {
 	return func(bodyBytes int, drop func()) func() {
 		entry := incomplete.Track(drop)

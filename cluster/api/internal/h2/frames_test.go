@@ -29,12 +29,16 @@ func connect(t *testing.T, s *site, preface string) *peer {
 	if err != nil {
 		t.Fatal(err)
 	}
+	io.WriteString(socket, preface)
+	return newPeer(t, socket)
+}
+
+func newPeer(t *testing.T, socket net.Conn) *peer {
 	t.Cleanup(func() { socket.Close() })
 	p := &peer{Framer: http2.NewFramer(socket, socket), t: t, socket: socket}
 	p.encoder = hpack.NewEncoder(&p.block)
 	p.ReadMetaHeaders = hpack.NewDecoder(headerTableBytes, nil)
 	p.AllowIllegalWrites = true
-	io.WriteString(socket, preface)
 	return p
 }
 

@@ -17,6 +17,10 @@ import (
 // bufferBytes is how much of a response waits for a flush. Shorter responses get a Content-Length.
 const bufferBytes = 4 << 10
 
+// bodyGrace is how long a response waits for a small body that its handler did not need. Clients send such a body right after
+// the headers, so the time need not cover a round trip.
+const bodyGrace = 100 * time.Millisecond
+
 // response is an http.ResponseWriter with the methods that http.ResponseController uses, except Hijack.
 type response struct {
 	conn   *conn
@@ -51,11 +55,42 @@ func (w *response) serve(h http.Handler, r *http.Request) {
 	s, _ := scratches.Get().(*scratch)
 	w.scratch = s
 	h.ServeHTTP(w, r)
+	if r.ContentLength > 0 && r.ContentLength <= FreeBytes {
+		w.awaitBody()
+	}
 	w.finish()
 	w.scratch = nil
 	clear(s.header)
 	s.buffer = s.buffer[:0]
 	scratches.Put(s)
+}
+
+// awaitBody lets the request end before its response, so that the stream needs no reset. RFC 9113, section 8.1, allows that
+// reset, but curl 7.88 discards the response if it is still sending. The client may lack credentials, so the wait is short, and
+// ends when memory is needed.
+func (w *response) awaitBody() {
+	c, st := w.conn, w.stream
+	c.mu.Lock()
+	if st.received || st.err != nil || st.expectsContinue {
+		c.mu.Unlock()
+		return
+	}
+	c.discardBody(st)
+	if limit := time.Now().Add(bodyGrace); st.readDeadline.IsZero() || limit.Before(st.readDeadline) {
+		st.readDeadline = limit
+	}
+	c.unlock()
+	if count := c.cfg.Unstarted; count != nil { // without the mutex, because it may drop streams
+		defer count(0, func() { _ = w.SetReadDeadline(time.Unix(1, 0)) })()
+	}
+	c.mu.Lock()
+	defer c.unlock()
+	rest := body{c, st}
+	for !st.received && st.err == nil {
+		if !rest.wait() {
+			return
+		}
+	}
 }
 
 // Header implements http.ResponseWriter.

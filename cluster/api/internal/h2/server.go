@@ -50,8 +50,8 @@ type Config struct {
 	Idle IdleSet
 	// WindowBytes limits what the streams of all connections may buffer beyond their first windows.
 	WindowBytes int
-	// Unstarted counts the requests that wait because their client reads no responses. Unread counts the handlers whose
-	// writes it blocks.
+	// Unstarted counts the requests that wait because their client reads no responses, or has yet to send a body that no
+	// handler needs. Unread counts the handlers whose writes it blocks.
 	Unstarted, Unread Counter
 }
 
