@@ -35,11 +35,14 @@ func (p *accessPath) name() string {
 	return cmp.Or(p.file, filepath.Join(p.certsDir, certdir.AccessFile))
 }
 
+// nodeFileAdvice leads to the file that counts. A change of any other file succeeds, but has no effect.
+const nodeFileAdvice = "run this command on a node, with its --certs-dir or --access-file; " +
+	"with a cluster secret, use --certs-dir DATA_DIR/certs"
+
 // failed explains why a file cannot be used.
 func (p *accessPath) failed(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return exit.Errorf(exit.Usage,
-			"there is no access file %s; create it with 'ringmaster access init', or select a node's file with --access-file", p.name())
+		return exit.Errorf(exit.Usage, "there is no access file %s; %s", p.name(), nodeFileAdvice)
 	}
 	return exit.Errorf(exit.Usage, "%w", err)
 }
@@ -170,6 +173,8 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
 		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, "+
 			"create one with another name, then run 'ringmaster access revoke %s'", name, name)
+	} else if errors.Is(err, fs.ErrNotExist) {
+		return exit.Errorf(exit.Usage, "%w. If the cluster has no roles yet, run 'ringmaster access init'", t.path.failed(err))
 	} else if err != nil {
 		return t.path.failed(err)
 	}
@@ -241,7 +246,7 @@ within seconds, and so do the tickets that the token has issued.`,
 				if err := access.RevokeUser(path.name(), args[0]); err != nil {
 					return path.failed(err)
 				}
-				env.Say("user %q is revoked, also for future tickets and OIDC tokens", args[0])
+				env.Say("user %q is revoked in %s, also for future tickets and OIDC tokens", args[0], path.name())
 				return nil
 			}
 			what, err := access.Revoke(path.name(), args[0])
@@ -249,7 +254,10 @@ within seconds, and so do the tickets that the token has issued.`,
 				return path.failed(err)
 			}
 			if what == "certificate" {
-				env.Say("there is no token %q, so certificates with this name or serial number are revoked", args[0])
+				// The file does not list the certificates that were issued, so an unknown name is no error.
+				env.Say("warning: no token was revoked, because %s has none named %q; "+
+					"that file now blocks certificates with this name or serial number\n"+
+					"If you meant a token, check its name, and %s", path.name(), args[0], nodeFileAdvice)
 				return nil
 			}
 			env.Say("token %s is revoked", args[0])
@@ -360,7 +368,7 @@ func showAccess(p *term.Page, entries []accessView) {
 			state = "expires " + e.Expires.Format(time.DateOnly)
 		}
 		reads := ""
-		if e.ReadState {
+		if e.ReadState || slices.Contains(e.Roles, access.RoleAdmin) {
 			reads = "yes"
 		}
 		roles := strings.Join(e.Roles, ",")
