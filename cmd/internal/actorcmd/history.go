@@ -32,6 +32,8 @@ type history struct {
 	source       cli.BackupSource
 	since, until cli.TimeFlag
 	from         string
+	// clipped is set if the archive lacks a part of the period.
+	clipped bool
 }
 
 func historyCommand(env *cli.Env) *cobra.Command {
@@ -104,6 +106,8 @@ func (h *history) readNode(ctx context.Context, nodes *nodeapi.Client) (apitypes
 
 func (h *history) text(p *term.Page, view *apitypes.HistoryView) {
 	switch {
+	case len(view.Turns) == 0 && h.clipped:
+		p.Linef("no turns of %s in the part of this period that was read", view.Actor)
 	case len(view.Turns) == 0 && h.readsArchive():
 		p.Linef("the archive has no turns of %s in this period", view.Actor)
 	case len(view.Turns) == 0:

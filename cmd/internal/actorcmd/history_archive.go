@@ -2,6 +2,7 @@ package actorcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -80,6 +81,27 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 	return view, cli.ExplainBackupError(err)
 }
 
+// checkCovered reports the parts of the period that the command does not read, so that missing turns don't look like none.
+func (h *history) checkCovered(archive *pointintime.Archive) error {
+	const older = "the archive is complete only from %s on; for turns before a gap, name a backup from before the gap with --from"
+	since, until := h.since.Time, h.until.Time
+	earliest := archive.Earliest().Local()
+	latest := archive.Latest().Local()
+	if !until.IsZero() && until.Before(earliest) {
+		return exit.Errorf(exit.NotFound, older, earliest.Format(time.DateTime))
+	}
+	early := !since.IsZero() && since.Before(earliest)
+	if early {
+		fmt.Fprintf(h.env.Err, "warning: "+older+"\n", earliest.Format(time.DateTime))
+	}
+	late := since.After(latest) || until.After(latest)
+	if late && h.from != "" {
+		fmt.Fprintf(h.env.Err, "warning: the archive ends at %s; for a newer archive, omit --from\n", latest.Format(time.DateTime))
+	}
+	h.clipped = early || late
+	return nil
+}
+
 // period returns the part of the requested period that the archive has. Like a node's history, it begins after the
 // actor's last erasure.
 func (h *history) period(ctx context.Context, archive *pointintime.Archive) (from, to time.Time, err error) {
@@ -100,6 +122,9 @@ func (h *history) period(ctx context.Context, archive *pointintime.Archive) (fro
 		if until.Before(to) {
 			to = until
 		}
+	}
+	if err := h.checkCovered(archive); err != nil {
+		return from, to, err
 	}
 	var erased time.Time
 	err = archive.Erasures(ctx, from, func(t pointintime.Turn) error {
