@@ -247,17 +247,26 @@ func (p *repair) failure() error {
 // knows of erasures. The cluster keeps no list of them.
 func (p *repair) warnOfErasures(ctx context.Context, known time.Time, advice string) {
 	// An interrupted repair may have brought one back too.
-	status, err := nodeapi.Get[protocol.ErasureStatus](context.WithoutCancel(ctx), p.nodes, protocol.ErasuresPath)
-	var finding string
-	switch {
-	case status.Newest.After(known):
-		finding = "the cluster last erased an actor at " + clockText(status.Newest) + ", and keeps no list of erased actors"
-	case err != nil || len(status.Unanswered) > 0:
-		finding = "the cluster did not report all its erasures"
-	default:
+	finding := erasuresAfter(context.WithoutCancel(ctx), p.nodes, known)
+	if finding == "" {
 		return
 	}
 	fmt.Fprintf(p.env.Err, "warning: this can bring back actors that were erased after %s: %s\n  %s\n", clockText(known), finding, advice)
+}
+
+// checkErasedText is the advice if no archive can name the erased actors.
+const checkErasedText = "check the actors above against your own list, and erase those again"
+
+// erasuresAfter says why the cluster may have erased an actor after a time; empty if it has erased none.
+func erasuresAfter(ctx context.Context, nodes *nodeapi.Client, known time.Time) string {
+	status, err := nodeapi.Get[protocol.ErasureStatus](ctx, nodes, protocol.ErasuresPath)
+	switch {
+	case status.Newest.After(known):
+		return "the cluster last erased an actor at " + clockText(status.Newest) + ", and keeps no list of erased actors"
+	case err != nil || len(status.Unanswered) > 0:
+		return "the cluster did not report all its erasures"
+	}
+	return ""
 }
 
 func clockText(t time.Time) string { return t.Local().Format(time.DateTime) }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -83,19 +84,40 @@ func (a *archiving) await(ctx context.Context, env *cli.Env, nodes *nodeapi.Clie
 
 // makeUndoable gives a repair an ID and the command that undoes it, if the cluster archives its log. from is the location
 // at which this machine has read the archive, if the user has named one.
-func (p *repair) makeUndoable(a *archiving, remote *nodeapi.Remote, source *cli.BackupSource, from string) {
+func (p *repair) makeUndoable(ctx context.Context, a *archiving, remote *nodeapi.Remote, source *cli.BackupSource, from string) {
 	if a.Archive == nil || a.Archive.RecoveryPoint.IsZero() {
 		return
 	}
 	p.options.Repair = newRepairID(a.Archive.RecoveryPoint)
-	if strings.HasPrefix(from, a.Schedule.Location) { // one of the schedule's backups would hide the newer ones
-		from = ""
-	}
+	from = a.otherPath(ctx, p.nodes, source, from)
 	p.undo = undoCommand(p.id, remote, source, from, "--repair", p.options.Repair)
 	if a.Archive.Gap || a.Archive.Behind || a.Archive.Problem != "" {
 		fmt.Fprintln(p.env.Err, p.env.Pasteable("warning: the archive is failing, and a repair can be undone only once it is archived; "+
 			"see 'ringmaster backup schedule show'"))
 	}
+}
+
+// otherPath returns the location that from names or is in, if that is another path to the archive which the cluster writes now.
+// Otherwise it is empty, for the schedule's location: a copy or an earlier archive will never have the turns of a new repair.
+func (a *archiving) otherPath(ctx context.Context, nodes *nodeapi.Client, source *cli.BackupSource, from string) string {
+	if from == "" || strings.HasPrefix(from, a.Schedule.Location) {
+		return ""
+	}
+	if entries, isBackup, err := backups.Survey(ctx, from); err == nil && isBackup { // a backup would hide the newer ones
+		from = filepath.Join(from, "..")
+		if named := entries[0].Location; backups.IsRemote(named) {
+			from = named[:strings.LastIndexByte(named, '/')]
+		}
+	}
+	archive, err := source.OpenOwnArchive(ctx, nodes, from)
+	if err != nil {
+		return ""
+	}
+	defer archive.Close()
+	if archive.Latest().Before(a.Archive.RecoveryPoint) {
+		return ""
+	}
+	return from
 }
 
 // undoCommand returns a confirmed command 'actor undo' with some flags, and those with which this command reaches the

@@ -167,7 +167,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		if r.source.At.IsSet() {
 			location = r.from
 		}
-		p.makeUndoable(archiving, &r.remote, &r.source, location)
+		p.makeUndoable(ctx, archiving, &r.remote, &r.source, location)
 	}
 	if r.source.At.Relative {
 		p.again += ", with --at " + cli.ExactTime(r.source.At.Time)
@@ -191,7 +191,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	}
 	if p.counts[created]+p.counts[replaced] > 0 {
 		known := cmp.Or(r.archiveEnd, time.Unix(0, m.GetTime()))
-		p.warnOfErasures(ctx, known, "check the actors above against your own list, and erase those again")
+		p.warnOfErasures(ctx, known, checkErasedText)
 	}
 	return cmp.Or(err, r.advise(p, data.Totals()), p.relationsFailure())
 }

@@ -31,7 +31,7 @@ type actorUndo struct {
 	yes, dryRun bool
 	// end is the time up to which the archive was read.
 	end time.Time
-	// guarded is set if an unconditional write could split a transaction that the archive lacks.
+	// guarded is set if an unconditional write could split a transaction, or undo an erasure, that the archive lacks.
 	guarded bool
 	// partial counts the changed actors that keep some selected turns.
 	partial int
@@ -124,16 +124,17 @@ func (u *actorUndo) run(ctx context.Context) error {
 		return err
 	}
 	// The whole period is read and verified before the first change.
-	found, err := u.turns.read(ctx, nodes)
+	found, err := u.turns.read(ctx, nodes, cluster)
 	if err != nil {
 		return err
 	}
 	defer found.close()
-	u.end, u.guarded = found.end, found.transacts && !u.turns.split
+	u.end = found.end
+	u.guarded = u.needsGuard(found)
 	if err := u.turns.checkNames(ctx, cluster); err != nil {
 		return err
 	}
-	if err := u.checkWholeRepair(found); err != nil {
+	if err := u.checkWholeRepair(ctx, found); err != nil {
 		return err
 	}
 	kinds := map[string]*actordata.Types{id.Kind: types}
@@ -159,12 +160,11 @@ func (u *actorUndo) run(ctx context.Context) error {
 		flags = append(flags, "--overwrite")
 	}
 	p.again = undoCommand(id, &u.remote, &u.turns.source, u.turns.from, flags...)
-	p.makeUndoable(archiving, &u.remote, &u.turns.source, u.turns.from)
+	p.makeUndoable(ctx, archiving, &u.remote, &u.turns.source, u.turns.from)
 	if p.undo == "" {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}
-	u.warnOfSends(found)
-	found.relations.warn(u.env)
+	u.warn(found)
 	err = p.run(ctx, u.turns.text(found.end), func() error {
 		if err := u.undoSteps(ctx, p, found.plan); err != nil {
 			return err
@@ -175,9 +175,32 @@ func (u *actorUndo) run(ctx context.Context) error {
 		return cmp.Or(err, found.splits.report(p))
 	})
 	if p.counts[created] > 0 || (u.turns.overwrite && p.counts[replaced] > 0) {
-		p.warnOfErasures(ctx, found.end, "run the same command again, which names the erased ones")
+		p.warnOfErasures(ctx, found.end, u.erasureAdvice())
 	}
 	return cmp.Or(err, u.advise(p, found), found.ofRelease.incomplete(), p.relationsFailure())
+}
+
+func (u *actorUndo) needsGuard(found *selectedTurns) bool {
+	if unread := u.turns.unread; unread != nil { // the kind's first transaction can be among them
+		return unread.mayErase || !u.turns.split
+	}
+	return found.transacts && !u.turns.split
+}
+
+func (u *actorUndo) erasureAdvice() string {
+	if u.turns.unread != nil {
+		return checkErasedText
+	}
+	return "run the same command again, which names the erased ones"
+}
+
+// warn names what the repair leaves inconsistent.
+func (u *actorUndo) warn(found *selectedTurns) {
+	u.warnOfSends(found)
+	found.relations.warn(u.env)
+	if u.turns.unread != nil && u.turns.overwrite && !u.guarded {
+		fmt.Fprintf(u.env.Err, "warning: this repair cannot list the transactions after %s that it splits\n", clockText(u.end))
+	}
 }
 
 // jobs has a job for each actor that the plan lacks, or has left to delete.
@@ -222,7 +245,11 @@ func (u *actorUndo) printTurns(ctx context.Context, p *repair, changes *actordat
 
 // one puts an actor back.
 func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) repaired {
-	key := d.Before.Key
+	key, unread := d.Before.Key, u.turns.unread
+	if unread != nil && !unread.erased[d.Before.ID()].IsZero() {
+		d.Erased = unread.erased[d.Before.ID()]
+		d.RevivedBy = ""
+	}
 	switch {
 	case d.RevivedBy != "":
 		return revived(key, d.Erased, "repair "+d.RevivedBy)
@@ -232,7 +259,17 @@ func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) rep
 		return repaired{key: key, action: erased, detail: "it was erased at " + clockText(d.Erased)}
 	case d.RepairedBy != "":
 		return repaired{key: key, action: unchanged, detail: "repair " + d.RepairedBy + " has put it back"}
-	case d.Later.Turn != nil:
+	}
+	if unread != nil {
+		done, settled := unread.check(ctx, d)
+		if done.action == skipped && u.turns.overwrite && !u.guarded {
+			return u.changedAgain(ctx, p, d, d.Later)
+		}
+		if settled {
+			return done
+		}
+	}
+	if d.Later.Turn != nil {
 		return u.changedAgain(ctx, p, d, d.Later)
 	}
 	if later, found := u.turns.related.first(d.Before.ID()); found && !d.Before.Exists {
@@ -270,6 +307,9 @@ func (u *actorUndo) changedAgain(ctx context.Context, p *repair, d *actordata.Da
 	if u.guarded && u.turns.overwrite {
 		result, err = actordata.Patch(ctx, p.cluster, d.Newest, d.Before, options)
 	} else {
+		if u.turns.overwrite {
+			d = withStoredState(ctx, p, d)
+		}
 		result, err = actordata.Overwrite(ctx, p.cluster, d.Before, options)
 	}
 	done := describeUndo(ctx, p, d, result, err)
@@ -285,13 +325,25 @@ func (u *actorUndo) changedAgain(ctx context.Context, p *repair, d *actordata.Da
 	return done
 }
 
-const notBeforeText = "it did not exist before"
+// withStoredState returns what describeUndo needs, with the state that a write replaces. The archive may have an older one.
+func withStoredState(ctx context.Context, p *repair, d *actordata.Damage) *actordata.Damage {
+	stored, err := p.cluster.ReadActor(ctx, d.Before.ID())
+	if err != nil { // the actor does not exist, or the write reports the error too
+		return d
+	}
+	now := d.Newest.Actor
+	now.Version = stored.GetBehaviorVersion()
+	now.State = stored.GetState()
+	return &actordata.Damage{Before: d.Before, Newest: &actordata.Snapshot{Actor: now, Exists: true}}
+}
+
+const notBeforeText, earlierDataText = "it did not exist before", "it has its earlier data"
 
 func describeUndo(ctx context.Context, p *repair, d *actordata.Damage, result actordata.Result, err error) repaired {
 	done := repairedBy(d.Before.Key, result, err)
 	switch done.action {
 	case unchanged:
-		done.detail = "it has its earlier data"
+		done.detail = earlierDataText
 	case deleted:
 		done.detail = notBeforeText
 	case created:
@@ -321,6 +373,9 @@ func (u *actorUndo) advise(p *repair, found *selectedTurns) error {
 	if len(found.plan.members) > 0 || (u.guarded && u.turns.overwrite) {
 		why = "in whole or in part"
 		choice = "correct what they keep with your own commands; --overwrite discards later changes, but no part of a transaction"
+	}
+	if u.turns.unread != nil {
+		choice = u.turns.unread.advice()
 	}
 	switch n := p.counts[skipped] + u.partial; {
 	case p.counts[failed] > 0:

@@ -46,6 +46,8 @@ type plannedActor struct {
 	inEntry int
 	// erasure is the newest change that erased the actor, or nil.
 	erasure *change
+	// obstacle says why turns after the archive's end keep the actor as it is.
+	obstacle string
 	// first and last are the changes that this repair has undone first and last, or nil.
 	first, last *change
 	// existed says whether the actor exists before this run's steps, exists after those so far, and survives after all of them.
@@ -151,6 +153,11 @@ func (plan *undoPlan) load(ctx context.Context, archive *pointintime.Archive, jo
 		}
 	}
 	slices.SortStableFunc(plan.steps, func(a, b *undoStep) int { return b.changes[0].Time.Compare(a.changes[0].Time) })
+	if unread := plan.selection.unread; unread != nil {
+		if err := unread.checkMembers(ctx, plan); err != nil {
+			return err
+		}
+	}
 	plan.findSurvivors()
 	return nil
 }
@@ -295,6 +302,8 @@ func (plan *undoPlan) ownObstacle(step *undoStep) string {
 			return "--except names " + term.Printable(c.Actor.String())
 		case c.erased():
 			return term.Printable(c.Actor.String()) + " was erased at " + clockText(c.actor.erasure.Time)
+		case c.actor.obstacle != "":
+			return term.Printable(c.Actor.String()) + " " + c.actor.obstacle
 		}
 		// The deletion would also end a subscription or a watch that a good turn began.
 		if later, found := plan.related.first(c.Actor); found && !plan.selection.overwrite && c.undoDeletes() {

@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"context"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -54,7 +55,7 @@ func (f *splitFinder) report(p *repair) error {
 
 // checkWholeRepair refuses to undo only a part of a repair that wrote actor by actor, in a kind with transactions. A
 // restore may have undone transactions, and its turns don't say which.
-func (u *actorUndo) checkWholeRepair(found *selectedTurns) error {
+func (u *actorUndo) checkWholeRepair(ctx context.Context, found *selectedTurns) error {
 	if u.turns.repair == "" || u.turns.split || !found.transacts || len(found.plan.selected) > 0 {
 		return nil
 	}
@@ -65,7 +66,15 @@ func (u *actorUndo) checkWholeRepair(found *selectedTurns) error {
 			return err
 		}
 		count++
-		if d.RepairedBy == "" && (d.Later.Turn != nil || u.turns.spares(d.Before.ID())) {
+		stays := d.Later.Turn != nil || u.turns.spares(d.Before.ID())
+		if unread := u.turns.unread; unread != nil && !stays {
+			done, _ := unread.check(ctx, d)
+			if endsRepair(done.err) {
+				return done.err
+			}
+			stays = done.action == skipped
+		}
+		if d.RepairedBy == "" && stays {
 			staying = append(staying, term.Printable(d.Before.ID().String()))
 		}
 	}

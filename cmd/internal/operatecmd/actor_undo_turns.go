@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
@@ -38,6 +39,8 @@ type turnSelection struct {
 	repair       string
 	byRelease    releaseFilter
 	related      laterRelations
+	// unread is nil if the archive has all turns from before the command.
+	unread *unreadTurns
 }
 
 func (s *turnSelection) addFlags(c *cobra.Command) {
@@ -131,7 +134,11 @@ func (s *turnSelection) endBy(limit time.Time) time.Time {
 // exactFlags returns flags that select the same turns at any later time, for an archive that ends at a time now.
 func (s *turnSelection) exactFlags(end time.Time) (flags []string) {
 	if s.repair != "" {
-		return []string{"--repair", s.repair}
+		flags = []string{"--repair", s.repair}
+		if s.until.IsSet() {
+			flags = append(flags, "--until", cli.ExactTime(s.endBy(end)))
+		}
+		return flags
 	}
 	flags = s.byRelease.flags()
 	for _, method := range s.methods {
@@ -179,7 +186,7 @@ func (f *selectedTurns) effectsText() string {
 }
 
 // read reads the archive from the start of the period to its end, because later turns matter too. The caller closes the result.
-func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selectedTurns, error) {
+func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client, cluster actors.Client) (*selectedTurns, error) {
 	for i, flag := range []*cli.TimeFlag{&s.since, &s.until} {
 		if flag.IsSet() && !flag.Latest {
 			flag.Explain(s.env, []string{"since", "until"}[i])
@@ -203,6 +210,9 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 	if err := s.checkCovered(archive, now); err != nil {
 		return nil, err
 	}
+	if archive.Latest().Before(now) {
+		s.unread = &unreadTurns{nodes: nodes, cluster: cluster}
+	}
 	f := &selectedTurns{changed: map[string]bool{}, receivers: map[string]bool{}, plan: newUndoPlan(s), splits: newSplitFinder()}
 	f.base, err = actordata.NewKindCopy(s.id.Kind, s.id.Key, "")
 	if err != nil {
@@ -224,8 +234,10 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 func (s *turnSelection) awaitArchive(ctx context.Context, nodes *nodeapi.Client) (now time.Time, err error) {
 	a, err := askArchiving(ctx, nodes)
 	switch {
-	case err != nil || s.until.Latest || a.Archive == nil:
-		return time.Now(), err
+	case err != nil:
+		return now, err
+	case s.until.Latest || a.Archive == nil:
+		return a.now, nil
 	case s.from == "" && len(a.Schedule.Recipients) > 0 && len(s.source.IdentityFiles) == 0: // before the wait, not after it
 		return now, cli.ExplainBackupError(fmt.Errorf("the archive in %s: %w", a.Schedule.Location, backups.ErrNoIdentity))
 	}
@@ -237,13 +249,17 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 	earliest := archive.Earliest()
 	switch latest := archive.Latest(); {
 	case s.since.Time.Before(earliest) && s.repair != "":
-		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on, which is after repair %s",
+		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on, which is after repair %s\n"+
+			"  for a repair before a gap, pass --until latest, and name a backup from before the gap with --from",
 			clockText(earliest), s.repair)
 	case s.since.Time.Before(earliest):
 		return exit.Errorf(exit.NotFound, "the archive is complete only from %s on; to undo the turns from then on, pass --since %s\n"+
 			"  for a period before a gap, pass --until, and name a backup from before the gap with --from\n"+
 			"  if this cluster comes from a restore, it cannot undo the turns of the earlier cluster",
 			clockText(earliest), cli.ExactTime(earliest))
+	case s.since.Time.After(latest) && s.from != "":
+		return exit.Errorf(exit.Unavailable, "the archive ends at %s, before the period; for a newer archive, omit --from",
+			clockText(latest))
 	case s.since.Time.After(latest):
 		return exit.Errorf(exit.Unavailable, "the archive ends at %s, before the period; see 'ringmaster backup schedule show'",
 			clockText(latest))
@@ -272,6 +288,13 @@ func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive
 	}
 	defer state.Close()
 	f.end, f.plan.end = state.Reached, state.Reached
+	if s.unread != nil {
+		s.unread.since = f.end
+		s.unread.findErasures(ctx, s.env, archive)
+		for id := range s.unread.erased {
+			f.ofRelease.erase(id)
+		}
+	}
 	if err := s.checkTimes(state); err != nil {
 		return err
 	}
