@@ -103,8 +103,9 @@ func (s *ScheduleState) LastGoodBase() Base {
 	return Base{}
 }
 
-// Needs returns the time of the oldest segment of a chain that a backup in the schedule's location may need, or false if
-// none needs the chain. The running attempt counts too.
+// Needs returns the time of the oldest segment of a chain that a backup may need, or false if none needs the chain.
+// The running attempt counts too. So do the backups of a former location that the chain continues, because the current
+// location may have the same files: after a move, or through a link.
 func (s *ScheduleState) Needs(epoch uint64) (from time.Time, needed bool) {
 	note := func(b Base) {
 		if b.Epoch == epoch && (!needed || b.Needs.Before(from)) {
@@ -115,7 +116,7 @@ func (s *ScheduleState) Needs(epoch uint64) (from time.Time, needed bool) {
 		note(s.Running.Base)
 	}
 	for i := range s.Backups {
-		if b := &s.Backups[i]; s.current(b) {
+		if b := &s.Backups[i]; s.current(b) || b.Base.Running {
 			note(b.Base)
 		}
 	}

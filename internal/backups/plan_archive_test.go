@@ -63,3 +63,24 @@ func TestRecoveryPointFollowsBackupsAndGaps(t *testing.T) {
 		t.Error("a backup needs a chain that began after it")
 	}
 }
+
+// The new location may be the old directory under another name.
+func TestBackupsOfAFormerLocationKeepTheirChain(t *testing.T) {
+	now := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
+	s := &ScheduleState{}
+	backUp := func(location string, base Base) {
+		t.Helper()
+		s.Set(Schedule{Location: location, EveryMillis: 1e9, Keep: 1, LogEveryMillis: 5000}, now)
+		s.Begin("c1", "n1", now)
+		check(t, s.Succeed(s.SetBase(base), Result{Time: now}))
+		s.retain()
+	}
+	backUp("/a", Base{Epoch: 7, Running: true, Needs: now})
+	backUp("/b", Base{Epoch: 8}) // the chain does not continue this backup, so it must stay free to expire
+	backUp("/c", Base{Epoch: 8, Running: true, Needs: now.Add(time.Hour)})
+	for epoch, want := range map[uint64]time.Time{7: now, 8: now.Add(time.Hour)} {
+		if from, needed := s.Needs(epoch); !needed || !from.Equal(want) {
+			t.Errorf("chain %d is needed: %t, from %v; want from %v", epoch, needed, from, want)
+		}
+	}
+}
