@@ -30,6 +30,8 @@ type restoreGuard struct {
 	since   time.Time
 	// checked is set once the archive was read.
 	checked bool
+	// warned is the last warning. The checks before and after the restore often have the same one.
+	warned string
 	// whole does the restore if the kind has transactions, and they must stay whole.
 	whole   *wholeRestore
 	refusal error
@@ -160,8 +162,10 @@ func (g *restoreGuard) after(ctx context.Context) error {
 }
 
 func (g *restoreGuard) warn(why error) {
-	if !g.restore.split {
-		fmt.Fprintln(g.repair.env.Err, "warning: cannot check whether this splits transactions:", why)
+	warning := fmt.Sprintln("warning: cannot check whether this splits transactions:", why)
+	if !g.restore.split && warning != g.warned {
+		g.warned = warning
+		fmt.Fprint(g.repair.env.Err, warning)
 	}
 }
 
