@@ -20,7 +20,7 @@ import (
 // upgradeChecks find the clusters for which the upgrade from 0.5.0 takes more than a rolling restart.
 var upgradeChecks = []check{
 	{"upgrade: jobs", (*doctor).checkBackupJobs},
-	{"upgrade: access", (*doctor).checkLimitedOperators},
+	{"upgrade: access", (*doctor).checkLimitedClients},
 	{"upgrade: resets", (*doctor).checkResets},
 }
 
@@ -62,24 +62,27 @@ func backupJobs(entries []access.Entry, nodes []string) Finding {
 		}
 	}
 	if len(clients) == 0 {
-		return passed("no client has made a backup or an export recently")
+		// A log may have been rotated, so this is no proof.
+		return passed("the newest audit entries show no backup or export by a client; if you have such a job, give it the new program")
 	}
-	return warning("give your backup and export jobs the new program; 'ringmaster backup schedule' needs no change",
+	return warning("check that your backup and export jobs have the new program; 'ringmaster backup schedule' needs no change",
 		"once the upgrade is finalized, older programs cannot back up or export; recently done by %s",
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
 }
 
-func (d *doctor) checkLimitedOperators(context.Context) Finding {
+func (d *doctor) checkLimitedClients(context.Context) Finding {
 	if d.Node == nil {
 		return skipped(unknownSettings)
 	}
-	return d.checkAccessFile(limitedOperators)
+	return d.checkAccessFile(limitedClients)
 }
 
-// limitedOperators names the clients that could reach beyond their kinds in 0.5.0.
-func limitedOperators(f *access.File) Finding {
+// limitedClients names the clients that could reach beyond their kinds in 0.5.0.
+func limitedClients(f *access.File) Finding {
 	limited := func(g access.Grant) bool {
-		return len(g.Kinds) > 0 && (slices.Contains(g.Roles, access.RoleOperator) || slices.Contains(g.Roles, access.RoleAdmin))
+		return len(g.Kinds) > 0 && slices.ContainsFunc(access.Roles(), func(r access.Role) bool {
+			return r.Permissions&access.View != 0 && slices.Contains(g.Roles, r.Name)
+		})
 	}
 	var clients []string
 	for _, t := range f.Tokens {
@@ -100,10 +103,11 @@ func limitedOperators(f *access.File) Finding {
 		}
 	}
 	if len(clients) == 0 {
-		return passed("no operator is limited to some kinds")
+		return passed("no viewer or operator is limited to some kinds")
 	}
-	return warning("name the kind when they retry or discard failing work, and plan recoveries with other credentials",
-		"this version keeps these operators within their kinds: %s", strings.Join(clients, ", "))
+	return warning("name the kind to filter by key, or to retry or discard failing work; "+
+		"use other credentials to select a topic by its key, or to plan a recovery",
+		"this version keeps these clients within their kinds: %s", strings.Join(clients, ", "))
 }
 
 // checkResets looks at this program. In 0.5.0, a failed state upgrade also blocked the deletion by a supervisor.

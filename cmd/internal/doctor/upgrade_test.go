@@ -33,18 +33,19 @@ func TestUpgradeNamesBackupJobs(t *testing.T) {
 	expectFinding(t, backupJobs(entries, nodes), Warning, "by a client at 192.0.2.5, cron at 192.0.2.4")
 }
 
-func TestUpgradeNamesLimitedOperators(t *testing.T) {
+func TestUpgradeNamesLimitedClients(t *testing.T) {
 	limited := access.Grant{Roles: access.RoleList{access.RoleOperator}, Kinds: []string{"cart"}}
+	viewer := access.Grant{Roles: access.RoleList{access.RoleViewer}, Kinds: limited.Kinds}
 	f := &access.File{Tokens: []access.Token{
 		{Name: "caller", Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}, Kinds: limited.Kinds}},
 		{Name: "unlimited", Grant: access.Grant{Roles: limited.Roles}},
 		{Name: "revoked", Grant: limited, Revoked: true},
 	}}
-	expectFinding(t, limitedOperators(f), OK, "")
+	expectFinding(t, limitedClients(f), OK, "")
 	f.Tokens = append(f.Tokens, access.Token{Name: "a", Grant: limited})
-	f.Certificates = []access.CertificateRule{{Name: "b", Grant: limited}}
+	f.Certificates = []access.CertificateRule{{Name: "b", Grant: viewer}}
 	f.OIDC = []access.OIDCConfig{{Grants: []access.OIDCGrant{{Value: "c", Grant: limited}}}}
-	expectFinding(t, limitedOperators(f), Warning, ": token a, certificate b, OIDC grant c")
+	expectFinding(t, limitedClients(f), Warning, ": token a, certificate b, OIDC grant c")
 }
 
 func TestUpgradeNamesSupervisorsOfUpgradedStates(t *testing.T) {
