@@ -24,6 +24,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A token that is created on one node works on the others, and stops working everywhere.
@@ -137,36 +138,65 @@ func awaitAccessAlert(t *testing.T, n *Node, name string, want bool) {
 	})
 }
 
+// addNamedToken adds a token whose secret is its name.
+func addNamedToken(t *testing.T, file, name string) {
+	t.Helper()
+	err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func acceptsToken(t *testing.T, n *Node, secret string) bool {
+	_, err := n.trust.Policy.Authenticate(t.Context(), access.Credentials{Token: secret})
+	return err == nil
+}
+
+// A removed node forwards calls until it stops.
+func TestRemovedNodeGetsRevocations(t *testing.T) {
+	inVirtualTime(t, testRemovedNodeGetsRevocations)
+}
+
+func testRemovedNodeGetsRevocations(t *testing.T) {
+	nodes, configs := startWithRoles(t, 4)
+	addNamedToken(t, configs[0].AccessFile, "leaked")
+	waitFor(t, "the token to spread", func() bool { return acceptsToken(t, nodes[3], "leaked") })
+	leave := &messages.StandRequest{Node: "n4", State: messages.StandingState_STANDING_STATE_LEAVING}
+	if _, err := nodes[0].backend().Stand(t.Context(), leave); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes[:3] {
+		waitFor(t, "the removal of n4", func() bool { return len(n.members.Others()) == 2 })
+	}
+	addNamedToken(t, configs[3].AccessFile, "own")
+	revoke(t, nodes[0], "leaked")
+	waitFor(t, "the revocation to reach n4", func() bool { return !acceptsToken(t, nodes[3], "leaked") })
+	if slices.ContainsFunc(nodes[:3], func(n *Node) bool { return acceptsToken(t, n, "own") }) {
+		t.Error("a member has adopted an edit of the removed node")
+	}
+}
+
 func TestRevocationsInACluster(t *testing.T) {
 	inVirtualTime(t, testRevocationsInACluster)
 }
 
 func testRevocationsInACluster(t *testing.T) {
 	nodes, configs := startWithRoles(t, 3)
-	add := func(file, name string) {
-		t.Helper()
-		err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	accepts := func(n *Node, secret string) bool {
-		_, err := n.trust.Policy.Authenticate(t.Context(), access.Credentials{Token: secret})
-		return err == nil
-	}
-	add(configs[0].AccessFile, "leaked")
-	waitFor(t, "the token to spread", func() bool { return accepts(nodes[1], "leaked") && accepts(nodes[2], "leaked") })
+	addNamedToken(t, configs[0].AccessFile, "leaked")
+	waitFor(t, "the token to spread", func() bool {
+		return acceptsToken(t, nodes[1], "leaked") && acceptsToken(t, nodes[2], "leaked")
+	})
 
 	// A node misses a revocation, and returns with a higher revision.
 	if err := nodes[2].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	revoke(t, nodes[1], "leaked")
-	add(configs[2].AccessFile, "a")
-	add(configs[2].AccessFile, "b")
+	addNamedToken(t, configs[2].AccessFile, "a")
+	addNamedToken(t, configs[2].AccessFile, "b")
 	nodes[2] = startNode(t, configs[2])
 	waitFor(t, "all edits on all nodes", func() bool {
-		return !slices.ContainsFunc(nodes, func(n *Node) bool { return accepts(n, "leaked") || !accepts(n, "b") })
+		return !slices.ContainsFunc(nodes, func(n *Node) bool { return acceptsToken(t, n, "leaked") || !acceptsToken(t, n, "b") })
 	})
 
 	// A revoked node loses its links, and its edits no longer count.
@@ -176,7 +206,7 @@ func testRevocationsInACluster(t *testing.T) {
 	waitFor(t, "the links to end", func() bool {
 		return !nodes[0].members.Linked(id) && !nodes[1].members.Linked(id) && !nodes[2].members.Linked(nodes[0].ID())
 	})
-	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members.Others, nodes[0].logger).Exchange(t.Context(),
+	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members, nodes[0].logger).Exchange(t.Context(),
 		nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
 		t.Errorf("an exchange with the revoked node: %v", err)
 	}

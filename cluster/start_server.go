@@ -53,7 +53,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	p.recordingActivity = startRoutine(p.activity.Run)
 	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
-		share := trust.NewShare(p.trust, p.members.Others, p.logger)
+		share := trust.NewShare(p.trust, p.members, p.logger)
 		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either
 		p.sharing = startRoutine(func(ctx context.Context) { share.Run(ctx, p.links) })
 	}

@@ -99,6 +99,21 @@ func (d *Directory) Others() []*messages.Member {
 	return slices.DeleteFunc(slices.Clone(all), func(m *messages.Member) bool { return m.GetNodeId() == d.self })
 }
 
+// Removed returns the other nodes that still run, although the cluster has removed them.
+func (d *Directory) Removed() (nodes []*messages.Member) {
+	former := d.Table().GetFormer()
+	if len(former) == 0 {
+		return nil
+	}
+	for _, m := range d.parts.Gossip.Members() {
+		isThis := func(f *messages.FormerMember) bool { return f.GetNodeId() == m.NodeID }
+		if m.State == gossip.Alive && m.NodeID != d.self && slices.ContainsFunc(former, isThis) {
+			nodes = append(nodes, memberOf(m))
+		}
+	}
+	return nodes
+}
+
 // Known is for gossip.Config.Known.
 func (d *Directory) Known() []gossip.Known {
 	var known []gossip.Known

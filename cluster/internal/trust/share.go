@@ -37,10 +37,18 @@ const (
 	noAccessFile = "revision: 0\n"
 )
 
+// Nodes lists the other nodes. Each call returns a new list.
+type Nodes interface {
+	// Others are the members.
+	Others() []*messages.Member
+	// Removed are the former members that still run.
+	Removed() []*messages.Member
+}
+
 // A Share exchanges the access file with the other nodes, so that an edit on one counts on all.
 type Share struct {
 	policy *access.Policy
-	others func() []*messages.Member
+	nodes  Nodes
 	http   *http.Client
 	tls    *TLS
 	logger *slog.Logger
@@ -56,10 +64,10 @@ type Share struct {
 	rejected map[string]bool
 }
 
-// NewShare returns the share of a node with a Policy. others returns a new list of the other members.
-func NewShare(t *TLS, others func() []*messages.Member, logger *slog.Logger) *Share {
+// NewShare returns the share of a node with a Policy.
+func NewShare(t *TLS, nodes Nodes, logger *slog.Logger) *Share {
 	return &Share{
-		policy: t.Policy, others: others, logger: logger, http: &http.Client{Transport: t.OneShotTransport(), Timeout: shareTimeout},
+		policy: t.Policy, nodes: nodes, logger: logger, http: &http.Client{Transport: t.OneShotTransport(), Timeout: shareTimeout},
 		tls: t, rejected: make(map[string]bool), sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
 	}
 }
@@ -98,8 +106,10 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 	digest := sha256.Sum256(text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	others := s.others()
+	others := s.nodes.Others()
 	s.reportOutdated(others)
+	removed := s.nodes.Removed()
+	others = append(others, removed...)
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	for _, m := range others {
 		id := m.GetNodeId()
@@ -108,8 +118,12 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 		}
 		compare = compare && s.sent[id] != digest
 		s.busy[id] = true
+		share := s.Exchange
+		if slices.Contains(removed, m) {
+			share = s.push
+		}
 		s.running.Go(func() {
-			sent, err := s.Exchange(ctx, m)
+			sent, err := share(ctx, m)
 			if err != nil && ctx.Err() == nil {
 				s.logger.Debug("cannot share the access file", "with", m.GetName(), "error", err)
 			}
@@ -160,6 +174,13 @@ func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, 
 	if !bytes.Equal(sent, theirs) {
 		_, err = s.post(ctx, m, sent)
 	}
+	return sent, err
+}
+
+// push is Exchange for a removed node. It serves clients until it stops, so it needs revocations, but its edits no longer count.
+func (s *Share) push(ctx context.Context, m *messages.Member) (sent []byte, err error) {
+	sent, _ = s.policy.Shared()
+	_, err = s.post(ctx, m, sent)
 	return sent, err
 }
 

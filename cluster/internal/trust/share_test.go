@@ -36,9 +36,9 @@ func TestMemberThatRejectsTheFileIsReported(t *testing.T) {
 	}
 	defer policy.Close()
 	node := &TLS{Policy: policy}
-	share := NewShare(node, func() []*messages.Member {
+	share := NewShare(node, onlyMembers(func() []*messages.Member {
 		return []*messages.Member{{NodeId: "2", Name: "n2", ApiAddress: member.Listener.Addr().String()}}
-	}, slog.New(slog.DiscardHandler))
+	}), slog.New(slog.DiscardHandler))
 	for _, want := range [][]string{{"n2"}, nil} {
 		// Each round reports the results of the one before.
 		for range 2 {
@@ -51,3 +51,10 @@ func TestMemberThatRejectsTheFileIsReported(t *testing.T) {
 		upgraded.Store(true)
 	}
 }
+
+// onlyMembers is a cluster without removed nodes.
+type onlyMembers func() []*messages.Member
+
+func (list onlyMembers) Others() []*messages.Member { return list() }
+
+func (onlyMembers) Removed() []*messages.Member { return nil }
