@@ -98,8 +98,8 @@ type Config struct {
 	// TLS holds this node's certificate and the root certificates for its peers (RootCAs).
 	// Both sides are authenticated, with TLS 1.3. Nil: plain TCP, for loopback and tests.
 	TLS *tls.Config
-	// CurrentTLS returns TLS for each new connection, for certificates that change. Default:
-	// always TLS.
+	// CurrentTLS returns TLS for each new connection, for certificates that change. When a CA leaves its
+	// RootCAs, the open links with certificates of that CA end. Default: always TLS.
 	CurrentTLS func() *tls.Config
 	// VerifyPeer compares a verified certificate with the node ID and name that the peer
 	// claims. Default: the certificate must be valid for the node ID as a DNS name.

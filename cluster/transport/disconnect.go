@@ -4,7 +4,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net"
+	"time"
 )
+
+// recheckInterval is how often a transport looks for a change of the CAs.
+const recheckInterval = time.Second
 
 // Disconnect closes the open links with nodes whose certificate is no longer accepted.
 // Config.VerifyPeer decides about new ones.
@@ -15,6 +19,36 @@ func (t *Transport) Disconnect(rejected func(*x509.Certificate) bool) {
 			c.NetConn().Close() // without the closing alert, which waits for the other side
 		}
 	}
+}
+
+// followCAs closes the links whose certificate is from a CA that was removed, until Close. A node that has a new certificate by
+// then reconnects immediately, and never counts as down.
+func (t *Transport) followCAs() {
+	var verified map[net.Conn]*x509.CertPool
+	for t.ctx.Err() == nil {
+		verified = t.recheck(verified)
+		pause(t.ctx, recheckInterval, nil)
+	}
+}
+
+// recheck returns the CAs that have verified each link, and gets its previous result. It also verifies new links, because
+// their handshake may have begun before a change.
+func (t *Transport) recheck(before map[net.Conn]*x509.CertPool) map[net.Conn]*x509.CertPool {
+	open := t.connections() // first, so that no link is newer than the CAs
+	config := t.config.CurrentTLS()
+	if config == nil {
+		return nil
+	}
+	verify := verifyChain(config.RootCAs, x509.ExtKeyUsageAny) // the handshake has checked the usage
+	verified := make(map[net.Conn]*x509.CertPool, len(open))
+	for _, conn := range open {
+		if c, ok := conn.(*tls.Conn); ok && !before[conn].Equal(config.RootCAs) && verify(c.ConnectionState()) != nil {
+			c.NetConn().Close()
+			continue
+		}
+		verified[conn] = config.RootCAs
+	}
+	return verified
 }
 
 // connections returns the connections of all links, accepted and dialed.

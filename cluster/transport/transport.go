@@ -78,6 +78,9 @@ func Start(config Config) (*Transport, error) {
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	config.System.ProcessRegistry.RegisterAddressResolver(t.resolve)
 	t.running.Go(t.accept)
+	if t.config.CurrentTLS() != nil {
+		t.running.Go(t.followCAs)
+	}
 	return t, nil
 }
 
