@@ -61,7 +61,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		p.watchingCertificates = startRoutine(p.certificates.Run)
 	}
 	go func() {
-		if err := server.Serve(p.port); err != nil {
+		if err := server.Serve(p.trust.Port(p.port)); err != nil {
 			p.failure.fail(err)
 		}
 	}()

@@ -34,6 +34,7 @@ type Server struct {
 	h2   *h2.Server
 	// A request passes these in turn.
 	connections *connections
+	certified   certifiedConnections
 	spare       *spareConnections
 	incomplete  *dispatch.Evictor
 	origins     *crossOrigin
@@ -116,6 +117,10 @@ func New(cfg Config) (*Server, error) {
 // Serve accepts connections until Shutdown or Close, and then returns nil.
 func (s *Server) Serve(l net.Listener) error {
 	s.access.ServesAt(l.Addr())
+	if port, ok := l.(rotatingPort); ok {
+		stop := s.certified.follow(port)
+		defer stop()
+	}
 	l = pacedListener{l, s.connections, s.spare}
 	var err error
 	if s.cfg.TLS != nil {
@@ -172,6 +177,7 @@ func (s *Server) Close() error {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r, badTicket := withTicketInHeader(r)
 	defer s.recovered(w, r)
+	s.certified.admit(w, r)
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		s.access.ServesAt(local)
 	}

@@ -127,7 +127,7 @@ type spareKey struct{}
 
 // connContext lets requests find their connection.
 func connContext(ctx context.Context, conn net.Conn) context.Context {
-	ctx = streams.ConnContext(ctx, conn)
+	ctx = withCertified(streams.ConnContext(ctx, conn), conn)
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}

@@ -87,6 +87,22 @@ func (t *TLS) Server() *tls.Config {
 	return c
 }
 
+// Port adds the current CAs to the listener for clients, so that the API's server ends the connections of a removed CA.
+func (t *TLS) Port(l net.Listener) net.Listener {
+	if t.Source == nil {
+		return l
+	}
+	return rotatingPort{l, t.Source}
+}
+
+type rotatingPort struct {
+	net.Listener
+	source *certs.Source
+}
+
+// ClientCAs implements the rotatingPort of package api.
+func (p rotatingPort) ClientCAs() *x509.CertPool { return p.source.Config().ClientCAs }
+
 // RequiresCertificate reports whether all clients but probes need a certificate.
 func (t *TLS) RequiresCertificate() bool {
 	return t.Policy == nil && (t.Source != nil || (t.API != nil && t.API.ClientAuth == tls.RequireAndVerifyClientCert))
