@@ -167,9 +167,17 @@ func (s *Server) serveList(*http.Request, []byte) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	authority, err := certs.Open(s.Dir)
+	if err != nil {
+		return nil, err
+	}
 	v := &TokensView{Node: s.Node().Name, Tokens: []TokenView{}}
 	for _, r := range all {
-		v.Tokens = append(v.Tokens, r.view(now))
+		view := r.view(now)
+		if view.State == StateValid && predates(authority, r.ID, r.SecretHash) {
+			view.State = StateRevoked
+		}
+		v.Tokens = append(v.Tokens, view)
 	}
 	return v, nil
 }

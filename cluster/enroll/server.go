@@ -176,6 +176,9 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	response := &joinResponse{}
 	err = s.tokens().use(m.ID, m.Secret,
 		use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(earlier string) (string, error) {
+			if predates(authority, m.ID, hashOf(m.Secret)) {
+				return "", &rejection{errRotated}
+			}
 			var err error
 			response, err = s.admit(authority, r, m, earlier)
 			if err == nil {

@@ -14,7 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/lineage"
 )
 
 // keepExpired is how long expired and revoked tokens are kept, to explain rejections.
@@ -47,6 +49,7 @@ type use struct {
 // Reasons to reject a token. They are for the operator, not for the new node.
 var (
 	errUnknown = errors.New("unknown token: it is from another cluster, or was deleted after it expired")
+	errRotated = errors.New("created before the CA was replaced")
 	errSecret  = errors.New("wrong secret")
 )
 
@@ -104,6 +107,12 @@ func (s *store) list(now time.Time) ([]*record, error) {
 	}
 	slices.SortFunc(all, func(a, b *record) int { return cmp.Or(b.Created.Compare(a.Created), strings.Compare(a.ID, b.ID)) })
 	return all, nil
+}
+
+// predates reports whether a token was created with an earlier CA. A cluster's first CA accepts any ID, because older releases
+// chose it at random.
+func predates(ca *certs.Authority, id, secretHash string) bool {
+	return lineage.IsSuccessor(ca.Certificate().Subject) && id != idOf(secretHash, certs.Hash(ca.Certificate()))
 }
 
 // check returns why a token does not admit a node with a key, or nil.

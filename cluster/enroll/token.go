@@ -27,15 +27,17 @@ const (
 	secretBytes = 16
 )
 
-// newToken returns a token with a random ID and secret.
+// newToken returns a token with a random secret.
 func newToken(address, caHash string) *Token {
-	random := make([]byte, idBytes+secretBytes)
+	random := make([]byte, secretBytes)
 	rand.Read(random) // never fails
-	return &Token{
-		Address: address, CAHash: caHash,
-		ID: hex.EncodeToString(random[:idBytes]), Secret: hex.EncodeToString(random[idBytes:]),
-	}
+	secret := hex.EncodeToString(random)
+	return &Token{Address: address, CAHash: caHash, ID: idOf(hashOf(secret), caHash), Secret: secret}
 }
+
+// idOf derives a token's ID from its CA, so that the stored token shows which CA it is for. The hash in the token's text proves
+// nothing, because its holder can replace it.
+func idOf(secretHash, caHash string) string { return hashOf(secretHash + caHash)[:2*idBytes] }
 
 func (t *Token) String() string { return t.Address + "/" + t.ID + "." + t.Secret + "." + t.CAHash }
 

@@ -37,6 +37,12 @@ func Successor(old pkix.Name) string {
 	return fmt.Sprintf(rotationFormat, rotations+1) + first
 }
 
+// IsSuccessor reports whether a CA has replaced another one.
+func IsSuccessor(ca pkix.Name) bool {
+	_, rotations := parse(ca)
+	return rotations > 0
+}
+
 // Related reports whether two CAs belong to one cluster.
 func Related(a, b pkix.Name) bool {
 	firstOfA, _ := parse(a)
