@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -101,11 +102,15 @@ func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 	}
 	p := env.Page()
 	p.Linef("%s has only the CA %s now.", filepath.Join(d.Path, certs.CAFile), issuer)
-	p.Linef("Nodes that joined with a token or a cluster secret get it, too. Copy it to other")
-	p.Linef("nodes and clients: until then, they also accept the previous CA.")
+	p.Linef("Running nodes that joined with a token or a cluster secret get it, too. Copy it to")
+	p.Linef("clients and to nodes that use --certs-dir: until then, they accept the previous CA.")
 	if lineage.IsSelfIssued(d.NodeCertificate()) {
 		p.Linef("The cluster secret is outdated now. New nodes and commands need the current one:\n")
 		p.Linef("  ringmaster certs secret --certs-dir %s", term.Quote(d.Path))
+		if d.force {
+			p.Linef("\nA node that has missed the new CA is locked out. Stop it, delete DATA_DIR/certs,")
+			p.Linef("and start it with the current secret.")
+		}
 	}
 	return env.Write(p)
 }
@@ -131,10 +136,8 @@ func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer strin
 		if err != nil {
 			return exit.Errorf(exit.Code(err), "cannot check the certificates in use: %w%s", err, advice)
 		}
-		for i := range first.Members {
-			if m := &first.Members[i]; m.State != "left" && views[m.NodeID] == nil {
-				return exit.Errorf(exit.Unavailable, "%s does not answer, so its certificate is unknown; start it first%s", m.Name, advice)
-			}
+		if err := checkFollowers(first.Members, views, issuer); err != nil {
+			return exit.Errorf(exit.Code(err), "%w%s", err, advice)
 		}
 		old := usesOther(views, issuer)
 		if old == "" {
@@ -154,13 +157,42 @@ func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer strin
 	}
 }
 
+// checkFollowers names the nodes that get no certificate of the issuer, however long the command waits.
+func checkFollowers(members []apitypes.MemberStatus, views map[string]*apitypes.Status, issuer string) error {
+	var problems []string
+	code := exit.Check
+	for i := range members {
+		m := &members[i]
+		view := views[m.NodeID]
+		switch {
+		case m.Standing == apitypes.StandingFormer && (view == nil || otherIssuer(view, issuer) != ""):
+			problems = append(problems, m.Name+" was removed from the cluster, so it gets no new certificate; stop it first")
+		case view == nil: // a node that has left gossip is still a member
+			code = exit.Unavailable
+			problems = append(problems, m.Name+" does not answer, so its certificate is unknown; start it first")
+		}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return exit.Errorf(code, "%s", strings.Join(problems, "; "))
+}
+
 // usesOther names a node whose certificate is of another issuer, or returns "".
 func usesOther(views map[string]*apitypes.Status, issuer string) string {
 	for _, id := range slices.Sorted(maps.Keys(views)) {
-		for _, used := range views[id].Certificates {
-			if used.Certificate == "node" && used.Issuer != issuer {
-				return fmt.Sprintf("%s still uses a certificate from %s", views[id].Name, used.Issuer)
-			}
+		if other := otherIssuer(views[id], issuer); other != "" {
+			return fmt.Sprintf("%s still uses a certificate from %s", views[id].Name, other)
+		}
+	}
+	return ""
+}
+
+// otherIssuer returns the issuer of a node's certificate, or "" if it is the given one.
+func otherIssuer(view *apitypes.Status, issuer string) string {
+	for _, used := range view.Certificates {
+		if used.Certificate == "node" && used.Issuer != issuer {
+			return used.Issuer
 		}
 	}
 	return ""
