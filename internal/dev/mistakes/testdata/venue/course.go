@@ -9,6 +9,9 @@ import (
 	pb "github.com/ringmaster/ringmaster/internal/dev/mistakes/testdata/venuepb"
 )
 
+// nameMax lets a name fit into that of a timer.
+const nameMax = 64
+
 var lapse = actors.NewCommand[*pb.Person, *pb.None]("course", "Lapse")
 
 // Courses returns the behavior of courses. A free seat is offered to the first on the waiting
@@ -31,7 +34,7 @@ func addSeats(tx *actors.Tx[*pb.Course], m *pb.Seats) (*pb.None, error) {
 
 func book(tx *actors.Tx[*pb.Course], m *pb.Person) (*pb.None, error) {
 	switch c := tx.State; {
-	case c.Seats == 0 || m.Name == "":
+	case c.Seats == 0 || m.Name == "" || len(m.Name) > nameMax:
 		return nil, actors.Reject("invalid", "no such course or person")
 	case slices.Contains(slices.Concat(c.Booked, c.Offered), m.Name),
 		slices.Contains(c.Waiting, m.Name) && !plant.Is("unexpected duplicate: course.Book"):
