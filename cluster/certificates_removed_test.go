@@ -111,7 +111,7 @@ func TestRemovedCAEndsClientConnections(t *testing.T) {
 			return err
 		}}
 		for name, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2": true} {
-			get := r.get(t, http2, "/v1/status", http.Header{})
+			get := r.get(t, http2, "/v1/status", http.Header{}) //nolint:bodyclose // each call closes its response
 			calls[name] = func() error {
 				response, err := get()
 				if err != nil {
@@ -138,7 +138,7 @@ func TestRemovedCAFailsNoCallOfRenewedClients(t *testing.T) {
 	inRotation(t, func(t *testing.T, r *rotation) {
 		load := startCallers(t, r.dial(t))
 		load.await(t, "before the change")
-		socket, err := r.get(t, false, apitypes.SocketPath, http.Header{
+		socket, err := r.get(t, false, apitypes.SocketPath, http.Header{ //nolint:bodyclose // it is closed below
 			"Connection": {"Upgrade"}, "Upgrade": {"websocket"},
 			"Sec-Websocket-Version": {"13"}, "Sec-Websocket-Key": {"AAAAAAAAAAAAAAAAAAAAAA=="},
 		})()
