@@ -47,6 +47,7 @@ func TestSoak(t *testing.T) {
 	l := newLife(t, 1)
 	t.Logf("its files are in %s; a failure or an interruption keeps them", l.site.dir)
 	l.buildWithShortSessions()
+	t.Setenv("GODEBUG", "memprofilerate=8192") // Go's default is too coarse to locate a leak of a few MiB
 	l.found(l.current, soakNodes)
 	l.soakClient = l.dial()
 	defer l.soakClient.Close()
