@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -195,6 +196,24 @@ func TestOldCopyOfTheFile(t *testing.T) {
 		if got := strings.Contains(all[0].text(), "alice"); got != want {
 			t.Errorf("revision %s: the certificate is revoked: %t, want %t", revision, got, want)
 		}
+	}
+}
+
+// No other node can return what an old copy lacks, so the operator must learn of it.
+func TestOldCopyNamesMissingTokens(t *testing.T) {
+	m := &member{t: t, file: filepath.Join(t.TempDir(), "access.yaml")}
+	m.write(startFile)
+	m.add("deploy", "a")
+	m.add("retired", "b")
+	m.must(access.Revoke(m.file, "retired"))
+	var log strings.Builder
+	policy, err := access.New(access.Config{File: m.file, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	m.must(nil, err)
+	m.write(startFile)
+	m.must(policy.Reload())
+	policy.Close()
+	if want := "missing_tokens=[deploy]"; !strings.Contains(log.String(), want) {
+		t.Errorf("the log lacks %q:\n%s", want, log.String())
 	}
 }
 

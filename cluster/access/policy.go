@@ -162,14 +162,24 @@ func (p *Policy) apply() (changed bool) {
 	}
 	if before != nil {
 		if revision := s.current.file.Revision; revision > 0 && revision < before.file.Revision {
-			p.cfg.Logger.Warn("the access file has a lower revision than before, "+
-				"so it counts as an old copy and the other nodes keep their rules; to edit it, increase the revision",
-				"file", p.cfg.File, "before", before.file.Revision)
+			p.cfg.Logger.Warn("the access file has a lower revision than before, so it counts as an old copy: "+
+				"entries that it lacks return only if another node still has them; to edit it, increase the revision",
+				"file", p.cfg.File, "before", before.file.Revision, "missing_tokens", missingTokens(before.file, s.current.file))
 		}
 		p.notifyFollowers()
 		p.cfg.Logger.Info("new access rules are in force", "file", p.cfg.File, "revision", s.current.file.Revision)
 	}
 	return true
+}
+
+// missingTokens names the tokens that worked with one file, and that its successor lacks.
+func missingTokens(before, after *File) (names []string) {
+	for _, old := range before.Tokens {
+		if !old.Revoked && !slices.ContainsFunc(after.Tokens, func(t Token) bool { return t.Hash == old.Hash }) {
+			names = append(names, old.Name)
+		}
+	}
+	return names
 }
 
 // Shared returns the file as nodes pass it on to each other, and its revision. Revision 0 means
