@@ -129,8 +129,8 @@ func newPlanner(in PlanInput) *planner {
 	p.addNodes()
 	p.replicas = int(min(max(in.Replication, 1), uint32(len(p.nodes))))
 	if want := int(max(in.Replication, 1)); len(p.nodes) > 0 && p.replicas < want {
-		p.problem("too few nodes for %d replicas: every partition has %s; add %s", want,
-			english.Count(p.replicas, "replica"), english.Count(want-p.replicas, "node"))
+		p.problem("too few nodes for %d replicas: only %s can keep them; add %s", want,
+			english.Count(p.replicas, "node"), english.Count(want-p.replicas, "node"))
 	}
 	p.capWeights()
 	p.present = make([]*messages.Assignment, int(in.Partitions)+1)

@@ -309,7 +309,7 @@ func TestPlanReportsProblems(t *testing.T) {
 	}{
 		{"enough nodes", members(3, nil, nil), nil},
 		{"no nodes", nil, []string{"no nodes: nothing can be placed; add a node"}},
-		{"too few nodes", members(2, nil, nil), []string{"too few nodes for 3 replicas: every partition has 2 replicas; add 1 node"}},
+		{"too few nodes", members(2, nil, nil), []string{"too few nodes for 3 replicas: only 2 nodes can keep them; add 1 node"}},
 		{"a lone node in a zone", members(10, twoZones, nil), []string{
 			`the loss of zone "b" may leave partitions without a majority; add nodes in another zone`,
 			"node n0 has replicas of 65 groups, above the limit of 22, because of the zones and weights of the 10 nodes; " +
