@@ -81,12 +81,12 @@ func leftoverAlerts(kinds []string) []apitypes.Alert {
 // joinTimeout is how long a new node may take to link with the members.
 const joinTimeout = 10 * time.Second
 
-// refusedAlerts reports the nodes that gossip sees, but that are not members and have no link.
+// refusedAlerts reports the nodes that gossip sees, but that have no link because they are too old or not members.
 func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table, now time.Time) []apitypes.Alert {
 	var alerts []apitypes.Alert
 	for _, m := range seen {
-		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.MemberByID(table, m.NodeID) != nil ||
-			ring.IsFormer(table, m.NodeID) || slices.Contains(linked, m.NodeID) {
+		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.IsFormer(table, m.NodeID) ||
+			slices.Contains(linked, m.NodeID) {
 			continue
 		}
 		alert := apitypes.Alert{Name: "node_not_admitted"}
@@ -95,7 +95,7 @@ func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table,
 			alert.Message = fmt.Sprintf("%s (%s) cannot join: its version %s has feature level %d, and the cluster needs %d",
 				m.Name, m.APIAddress, m.Version, m.Level, needed)
 			alert.Fix = fmt.Sprintf("start %s with a newer program, or stop it", m.Name)
-		case now.Sub(m.Since) > joinTimeout:
+		case ring.MemberByID(table, m.NodeID) == nil && now.Sub(m.Since) > joinTimeout:
 			alert.Message = fmt.Sprintf("%s (%s) runs but has not joined: members have no link to it", m.Name, m.APIAddress)
 			alert.Fix = fmt.Sprintf("see the log of %s, and check that other nodes can reach its --peer-listen port", m.Name)
 		default:

@@ -70,17 +70,18 @@ func TestJoinProblems(t *testing.T) {
 
 func TestRefusedAlerts(t *testing.T) {
 	now := time.Now()
-	table := &messages.Table{Epoch: 3, Level: ring.Level2, Members: []*messages.Member{{NodeId: "member"}}}
+	table := &messages.Table{Epoch: 3, Level: ring.Level2, Members: []*messages.Member{{NodeId: "member"}, {NodeId: "downgraded"}}}
 	for id, test := range map[string]struct {
 		level uint32
 		age   time.Duration
 		want  string
 	}{
-		"member":  {2, time.Hour, ""},
-		"linked":  {2, time.Hour, ""},
-		"joining": {2, time.Second, ""},
-		"old":     {1, time.Second, "feature level 1"},
-		"cut off": {2, time.Hour, "no link"},
+		"member":     {2, time.Hour, ""},
+		"linked":     {2, time.Hour, ""},
+		"joining":    {2, time.Second, ""},
+		"old":        {1, time.Second, "feature level 1"},
+		"downgraded": {1, time.Hour, "feature level 1"},
+		"cut off":    {2, time.Hour, "no link"},
 	} {
 		m := gossip.Member{State: gossip.Alive, Since: now.Add(-test.age)}
 		m.NodeID, m.Name, m.Level = id, id, test.level
