@@ -36,11 +36,13 @@ func typed(t *testing.T, name string, args ...string) *app {
 
 func TestSuggestedCommandsCanBePasted(t *testing.T) {
 	plain := typed(t, "ringmaster", "status")
-	shop := typed(t, "bin/shop", "status", "--addr", "n1:1, n2:2", "--certs-dir", "my certs")
-	const reach = " --addr n1:1,n2:2 --certs-dir 'my certs'"
+	shop := typed(t, "bin/shop", "status", "--addr", "n1:1, n2:2", "--certs-dir", "my certs", "--token-file", "token")
+	const reach = " --addr n1:1,n2:2 --certs-dir 'my certs' --token-file token"
 	for _, test := range []struct{ text, shop string }{
 		{"look with 'ringmaster status'", "look with 'bin/shop status" + reach + "'"},
 		{"ringmaster node recommission n2", "bin/shop node recommission" + reach + " n2"},
+		{"ringmaster probe ready", "bin/shop probe --addr n1:1,n2:2 ready"},
+		{"ringmaster certs renew --finish-ca", "bin/shop certs renew --addr n1:1,n2:2 --certs-dir 'my certs' --finish-ca"},
 		{"start one: ringmaster dev", "start one: bin/shop dev"},
 		{"ringmaster recover apply --addr n1:1 --confirm x", "bin/shop recover apply --addr n1:1 --confirm x"},
 		{

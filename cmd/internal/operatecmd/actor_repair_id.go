@@ -84,13 +84,13 @@ func (a *archiving) await(ctx context.Context, env *cli.Env, nodes *nodeapi.Clie
 
 // makeUndoable gives a repair an ID and the command that undoes it, if the cluster archives its log. from is the location
 // at which this machine has read the archive, if the user has named one.
-func (p *repair) makeUndoable(ctx context.Context, a *archiving, remote *nodeapi.Remote, source *cli.BackupSource, from string) {
+func (p *repair) makeUndoable(ctx context.Context, a *archiving, source *cli.BackupSource, from string) {
 	if a.Archive == nil || a.Archive.RecoveryPoint.IsZero() {
 		return
 	}
 	p.options.Repair = newRepairID(a.Archive.RecoveryPoint)
 	from = a.otherPath(ctx, p.nodes, source, from)
-	p.undo = undoCommand(p.id, remote, source, from, "--repair", p.options.Repair)
+	p.undo = undoCommand(p.id, source, from, "--repair", p.options.Repair)
 	if a.Archive.Gap || a.Archive.Behind || a.Archive.Problem != "" {
 		fmt.Fprintln(p.env.Err, p.env.Pasteable("warning: the archive is failing, and a repair can be undone only once it is archived; "+
 			"see 'ringmaster backup schedule show'"))
@@ -121,8 +121,8 @@ func (a *archiving) otherPath(ctx context.Context, nodes *nodeapi.Client, source
 }
 
 // undoCommand returns a confirmed command 'actor undo' with some flags, and those with which this command reaches the
-// archive. Printing it adds the address of the cluster.
-func undoCommand(id actors.ActorID, remote *nodeapi.Remote, source *cli.BackupSource, from string, flags ...string) string {
+// archive. Printing it adds the address of the cluster, and the credentials.
+func undoCommand(id actors.ActorID, source *cli.BackupSource, from string, flags ...string) string {
 	target := id.Kind
 	if id.Key != "" {
 		target = id.String()
@@ -130,9 +130,6 @@ func undoCommand(id actors.ActorID, remote *nodeapi.Remote, source *cli.BackupSo
 	words := slices.Concat([]string{target}, flags, []string{"--yes"})
 	if from != "" {
 		words = append(words, "--from", from)
-	}
-	if remote.TokenFile != "" {
-		words = append(words, "--token-file", remote.TokenFile)
 	}
 	for _, file := range source.IdentityFiles {
 		words = append(words, "--identity-file", file)

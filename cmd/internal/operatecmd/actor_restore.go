@@ -167,7 +167,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		if r.source.At.IsSet() {
 			location = r.from
 		}
-		p.makeUndoable(ctx, archiving, &r.remote, &r.source, location)
+		p.makeUndoable(ctx, archiving, &r.source, location)
 	}
 	if r.source.At.Relative {
 		p.again += ", with --at " + cli.ExactTime(r.source.At.Time)

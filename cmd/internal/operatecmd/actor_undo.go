@@ -159,8 +159,8 @@ func (u *actorUndo) run(ctx context.Context) error {
 	if u.turns.overwrite {
 		flags = append(flags, "--overwrite")
 	}
-	p.again = undoCommand(id, &u.remote, &u.turns.source, u.turns.from, flags...)
-	p.makeUndoable(ctx, archiving, &u.remote, &u.turns.source, u.turns.from)
+	p.again = undoCommand(id, &u.turns.source, u.turns.from, flags...)
+	p.makeUndoable(ctx, archiving, &u.turns.source, u.turns.from)
 	if p.undo == "" {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}

@@ -21,12 +21,15 @@ type Hints struct {
 	// Root is the root of the command tree. Other words after the program's name are not rewritten.
 	Root *cobra.Command
 
-	reach string
+	reach []reachFlag
 }
+
+// A reachFlag is one of the flags that reach the nodes.
+type reachFlag struct{ name, value string }
 
 // Rewrite rewrites the commands in a text. Rewriting its result changes nothing.
 func (h *Hints) Rewrite(text string) string {
-	if h.Name == DefaultProgram && h.reach == "" {
+	if h.Name == DefaultProgram && len(h.reach) == 0 {
 		return text
 	}
 	// Each start rewrites all help texts. Most suggest no command, and the regular expression is slow to find that out.
@@ -56,11 +59,24 @@ func (h *Hints) Rewrite(text string) string {
 		}
 		done = end
 		rest := restOfCommand(text[end:])
-		if command.Flags().Lookup("addr") != nil && !strings.Contains(rest, "--addr") && !strings.Contains(rest, h.reach) {
-			out.WriteString(h.reach)
+		if reach := h.reachFor(command); !strings.Contains(rest, "--addr") && !strings.Contains(rest, reach) {
+			out.WriteString(reach)
 		}
 	}
 	return out.String() + text[done:]
+}
+
+// reachFor returns the flags that reach the nodes, without those that a command would reject.
+func (h *Hints) reachFor(c *cobra.Command) (flags string) {
+	if c.Flags().Lookup("addr") == nil {
+		return ""
+	}
+	for _, f := range h.reach {
+		if c.Flags().Lookup(f.name) != nil || c.Root().PersistentFlags().Lookup(f.name) != nil {
+			flags += " --" + f.name + " " + Quote(f.value)
+		}
+	}
+	return flags
 }
 
 // restOfCommand returns the arguments of a suggested command, given the text after its name.
@@ -76,15 +92,15 @@ func (h *Hints) NoteReach(f *pflag.FlagSet) {
 	if f.Lookup("addr") == nil {
 		return
 	}
-	for _, name := range []string{"config", "addr", "certs-dir", "cluster-secret-file"} {
+	for _, name := range []string{"config", "addr", "certs-dir", "cluster-secret-file", "token-file"} {
 		if flag := f.Lookup(name); flag != nil && flag.Changed {
-			h.reach += " --" + name + " " + Quote(flag.Value.String())
+			h.reach = append(h.reach, reachFlag{name, flag.Value.String()})
 		}
 	}
 }
 
 // NoteAddr stores the address of nodes that this command runs itself.
-func (h *Hints) NoteAddr(addr string) { h.reach = " --addr " + Quote(addr) }
+func (h *Hints) NoteAddr(addr string) { h.reach = []reachFlag{{"addr", addr}} }
 
 // Outline maps the path of each command, such as "backup create", to whether it has the flag --addr.
 type Outline map[string]bool
