@@ -133,6 +133,34 @@ func (s *invoiceShop) export() string { return s.expect("export invoice --quiet"
 
 var undoCommand = regexp.MustCompile(`to undo this repair: ringmaster (actor undo \S+ --repair (\S+) .*)`)
 
+// undoRepairs runs the commands that undo a repair and the earlier runs that its output names.
+func (s *invoiceShop) undoRepairs(output string, want int) {
+	s.t.Helper()
+	commands := regexp.MustCompile(`ringmaster (actor undo \S+ --repair .*)`).FindAllStringSubmatch(output, -1)
+	if len(commands) != want {
+		s.t.Fatalf("got %d commands, want %d:\n%s", len(commands), want, output)
+	}
+	for _, command := range commands {
+		s.expect(command[1], 0)
+	}
+}
+
+func TestRepairInTwoRunsCanBeUndone(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	s := openInvoiceShop(t)
+	s.set("a", 100)
+	s.set("b", 200)
+	s.archive()
+	since := time.Now().UTC().Format(time.RFC3339Nano)
+	s.discount("a", "b")
+	bad := s.export()
+	undo := "actor undo invoice --yes --method Discount --since " + since + " --until " + time.Now().UTC().Format(time.RFC3339Nano)
+	s.expect(undo+" --only invoice/a", 0, "replaced 1")
+	s.undoRepairs(s.expect(undo, 0, "replaced 1, unchanged 1"), 2)
+	s.sameAs(bad)
+}
+
 func TestUndoOfABadRelease(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()

@@ -155,6 +155,19 @@ func TestUndoKeepsTransactionsWhole(t *testing.T) {
 	g.expect("actor inspect coins/1", cmd.ExitNotFound)
 }
 
+func TestRepairOfTransactionsInTwoRunsCanBeUndone(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	g, since := openCoinGame(t, 1, 4)
+	g.transfer(0, 1)
+	g.transfer(2, 3)
+	bad := g.numbers()
+	undo := "actor undo coins --yes" + payPeriod(since)
+	g.expect(undo+" --only coins/0", 0, "transactions: undid 1$")
+	g.undoRepairs(g.expect(undo, 0, "transactions: undid 1$"), 2)
+	g.wantNumbers(bad)
+}
+
 // The payments link more actors than one transaction can have.
 func TestInterruptedUndoSplitsNothing(t *testing.T) {
 	testkit.Slow(t)

@@ -87,6 +87,8 @@ type repair struct {
 	mismatches map[actors.ActorID]bool
 	// unrestored counts relations, and watchedDeletions actors.
 	unrestored, watchedDeletions int
+	// earlier has the IDs of the repairs that have done a part of this one, such as an interrupted run.
+	earlier map[string]bool
 }
 
 // tally counts the results by their action.
@@ -117,6 +119,8 @@ type repaired struct {
 	unrestored int
 	// held is set, instead of all other fields, if the job must run later.
 	held *heldDeletion
+	// repairedBy is the ID of an earlier repair that has put the actor back.
+	repairedBy string
 	// watched is set if the actor had watchers before its deletion.
 	watched bool
 }
@@ -139,6 +143,7 @@ func (p *repair) run(ctx context.Context, source string, work func() error) erro
 		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
 	}
 	p.mismatches = map[actors.ActorID]bool{}
+	p.earlier = map[string]bool{}
 	p.served = sync.OnceValues(func() (apitypes.KindsView, error) { return nodeapi.Get[apitypes.KindsView](ctx, p.nodes, "/v1/kinds") })
 	err := p.finishRelations(ctx, work())
 	p.warnOfNotices()
@@ -204,6 +209,9 @@ func (p *repair) record(r repaired) error {
 	p.postponed = append(p.postponed, r.postponed...)
 	if r.mismatch {
 		p.mismatches[id] = true
+	}
+	if r.repairedBy != "" {
+		p.earlier[r.repairedBy] = true
 	}
 	p.unrestored += r.unrestored
 	if r.watched && r.action == deleted {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -79,7 +80,22 @@ func (p *repair) printSummary(source string, ended error) error {
 		line.Continue = p.env.Pasteable(p.again)
 		text += "\nthe repair is incomplete; to continue: " + line.Continue
 	}
-	return p.print(line, text)
+	err := p.print(line, text)
+	if line.Undo != "" {
+		p.warnOfEarlierRepairs(line.Undo)
+	}
+	return err
+}
+
+// warnOfEarlierRepairs completes the command that undoes this repair, because each run of an interrupted repair has its own ID.
+func (p *repair) warnOfEarlierRepairs(undo string) {
+	if len(p.earlier) == 0 {
+		return
+	}
+	fmt.Fprintln(p.env.Err, "warning: earlier repairs did a part of this one; to undo everything, continue with:")
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(p.earlier))) { // an ID starts with its time
+		fmt.Fprintln(p.env.Err, " ", strings.Replace(undo, p.options.Repair, id, 1))
+	}
 }
 
 func (p *repair) summary() string {

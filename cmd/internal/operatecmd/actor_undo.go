@@ -258,7 +258,7 @@ func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) rep
 	case !d.Erased.IsZero():
 		return repaired{key: key, action: erased, detail: "it was erased at " + clockText(d.Erased)}
 	case d.RepairedBy != "":
-		return repaired{key: key, action: unchanged, detail: "repair " + d.RepairedBy + " has put it back"}
+		return repaired{key: key, action: unchanged, detail: "repair " + d.RepairedBy + " has put it back", repairedBy: d.RepairedBy}
 	}
 	if unread != nil {
 		done, settled := unread.check(ctx, d)

@@ -48,6 +48,8 @@ type plannedActor struct {
 	erasure *change
 	// obstacle says why turns after the archive's end keep the actor as it is.
 	obstacle string
+	// repairedBy has the IDs of the earlier repairs that have undone selected changes.
+	repairedBy []string
 	// first and last are the changes that this repair has undone first and last, or nil.
 	first, last *change
 	// existed says whether the actor exists before this run's steps, exists after those so far, and survives after all of them.
@@ -256,6 +258,9 @@ func (a *plannedActor) countingChanges() (counting []*change) {
 			// A change and its undo cancel out. But if only the undo is selected, the operator wants to revert
 			// that repair, so both count.
 			c.canceled, reverted.canceled = true, true
+			if reverted.selected && !c.selected {
+				a.repairedBy = append(a.repairedBy, c.Repair)
+			}
 		default:
 			c.next, next = next, c
 			counting = append(counting, c)

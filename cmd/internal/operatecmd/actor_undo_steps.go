@@ -38,6 +38,9 @@ func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) er
 	}
 	for _, id := range plan.sortedActors() {
 		a := plan.members[id]
+		for _, earlier := range a.repairedBy {
+			p.earlier[earlier] = true
+		}
 		if u.awaitsDeletion(id, a) {
 			continue
 		}
