@@ -23,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -174,6 +175,19 @@ func testRemovedNodeGetsRevocations(t *testing.T) {
 	if slices.ContainsFunc(nodes[:3], func(n *Node) bool { return acceptsToken(t, n, "own") }) {
 		t.Error("a member has adopted an edit of the removed node")
 	}
+
+	isMarked := func(cfg Config) bool {
+		_, err := os.Stat(cfg.AccessFile + protocol.LeavingSuffix)
+		return err == nil
+	}
+	waitFor(t, "the marker of n4", func() bool { return isMarked(configs[3]) })
+	if slices.ContainsFunc(configs[:3], isMarked) {
+		t.Error("a member has marked its access file")
+	}
+	if err := os.Rename(configs[3].AccessFile+protocol.LeavingSuffix, configs[0].AccessFile+protocol.LeavingSuffix); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "a member to delete a marker", func() bool { return !isMarked(configs[0]) })
 }
 
 func TestRevocationsInACluster(t *testing.T) {

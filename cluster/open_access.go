@@ -50,6 +50,7 @@ func (p *parts) openAccess() (err error) {
 		}
 		cfg.NodeToken = p.trust.Token
 	}
+	p.trust.AccessFile = cfg.File
 	p.trust.Policy, err = access.New(cfg)
 	return err
 }

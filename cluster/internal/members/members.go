@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -112,6 +113,12 @@ func (d *Directory) Removed() (nodes []*messages.Member) {
 		}
 	}
 	return nodes
+}
+
+// Leaving reports whether the cluster is about to remove this node, or has removed it.
+func (d *Directory) Leaving() bool {
+	table := d.Table()
+	return ring.IsFormer(table, d.self) || ring.MemberState(table, d.self).GetState() == messages.StandingState_STANDING_STATE_LEAVING
 }
 
 // Known is for gossip.Config.Known.

@@ -43,6 +43,8 @@ type Nodes interface {
 	Others() []*messages.Member
 	// Removed are the former members that still run.
 	Removed() []*messages.Member
+	// Leaving reports whether this node is being removed, or is a former member.
+	Leaving() bool
 }
 
 // A Share exchanges the access file with the other nodes, so that an edit on one counts on all.
@@ -52,6 +54,8 @@ type Share struct {
 	http   *http.Client
 	tls    *TLS
 	logger *slog.Logger
+	// marked is set once the marker of a leaving node was written. Only Run uses it.
+	marked bool
 	// running counts the exchanges in progress.
 	running sync.WaitGroup
 
@@ -91,6 +95,7 @@ func (s *Share) Run(ctx context.Context, links *transport.Transport) {
 			return
 		case <-next.C:
 		}
+		s.updateMarker()
 		links.Disconnect(s.policy.Revoked)
 		s.offer(ctx, i%compareEvery == 0)
 	}

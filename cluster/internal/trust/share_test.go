@@ -58,3 +58,5 @@ type onlyMembers func() []*messages.Member
 func (list onlyMembers) Others() []*messages.Member { return list() }
 
 func (onlyMembers) Removed() []*messages.Member { return nil }
+
+func (onlyMembers) Leaving() bool { return false }

@@ -30,6 +30,8 @@ type TLS struct {
 	API, Peer *tls.Config
 	// Policy holds the access rules, or is nil if there are no roles.
 	Policy *access.Policy
+	// AccessFile is the file of Policy.
+	AccessFile string
 	// Token authenticates a node that has a Policy but no certificates; see [NodeToken].
 	Token string
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // accessPath holds the flags that select an access file.
@@ -45,6 +47,15 @@ func (p *accessPath) failed(err error) error {
 		return exit.Errorf(exit.Usage, "there is no access file %s; %s", p.name(), nodeFileAdvice)
 	}
 	return exit.Errorf(exit.Usage, "%w", err)
+}
+
+// checkMember fails if the file's node is leaving its cluster, or has left. consequence says what that means for the command.
+func (p *accessPath) checkMember(consequence string) error {
+	if _, err := os.Stat(p.name() + protocol.LeavingSuffix); err == nil {
+		return fmt.Errorf("the node that uses %s is leaving the cluster or has left, so %s; run this command on another node",
+			p.name(), consequence)
+	}
+	return nil
 }
 
 // Access returns the command 'access'.
@@ -159,6 +170,9 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	if name == "" {
 		return exit.Errorf(exit.Usage, "the name of the token is empty")
 	}
+	if err := t.path.checkMember("the token may reach no other node"); err != nil {
+		return err
+	}
 	t.grant.Roles = t.roles
 	warnUnknownNames(env, &t.grant)
 	expires, err := expiryOf(t.expires, time.Now())
@@ -242,25 +256,15 @@ within seconds, and so do the tickets that the token has issued.`,
 		Example: "  ringmaster access revoke web\n  ringmaster access revoke --user alice\n  ringmaster access revoke 0A:1B:2C",
 		Args:    cli.Between(1, 1, "the name of a token or certificate"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if user {
-				if err := access.RevokeUser(path.name(), args[0]); err != nil {
-					return path.failed(err)
-				}
-				env.Say("user %q is revoked in %s, also for future tickets and OIDC tokens", args[0], path.name())
-				return nil
-			}
-			what, err := access.Revoke(path.name(), args[0])
+			result, err := revoke(&path, args[0], user)
 			if err != nil {
 				return path.failed(err)
 			}
-			if what == "certificate" {
-				// The file does not list the certificates that were issued, so an unknown name is no error.
-				env.Say("warning: no token was revoked, because %s has none named %q; "+
-					"that file now blocks certificates with this name or serial number\n"+
-					"If you meant a token, check its name, and %s", path.name(), args[0], nodeFileAdvice)
-				return nil
+			// A removed node serves clients until it stops, so its own file needs the revocation, too.
+			if err := path.checkMember("the revocation may reach no other node"); err != nil {
+				return err
 			}
-			env.Say("token %s is revoked", args[0])
+			env.Say("%s", result)
 			return nil
 		},
 	}
@@ -276,6 +280,22 @@ within seconds, and so do the tickets that the token has issued.`,
 		return names, cobra.ShellCompDirectiveNoFileComp
 	}
 	return c
+}
+
+// revoke edits the file, and describes the result.
+func revoke(path *accessPath, name string, user bool) (result string, err error) {
+	if user {
+		return fmt.Sprintf("user %q is revoked in %s, also for future tickets and OIDC tokens", name, path.name()),
+			access.RevokeUser(path.name(), name)
+	}
+	what, err := access.Revoke(path.name(), name)
+	if what == "certificate" {
+		// The file does not list the certificates that were issued, so an unknown name is no error.
+		return fmt.Sprintf("warning: no token was revoked, because %s has none named %q; "+
+			"that file now blocks certificates with this name or serial number\n"+
+			"If you meant a token, check its name, and %s", path.name(), name, nodeFileAdvice), err
+	}
+	return fmt.Sprintf("token %s is revoked", name), err
 }
 
 // accessView is an entry of an access file.
@@ -324,6 +344,9 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 			file, err := access.ReadFile(path.name())
 			if err != nil {
 				return path.failed(err)
+			}
+			if err := path.checkMember("the cluster may have other rules"); err != nil {
+				fmt.Fprintln(env.Err, "warning:", err)
 			}
 			entries := accessEntries(file)
 			names := cli.Names(entries, func(e accessView) string { return e.Name })
