@@ -199,8 +199,10 @@ func (o *overview) tasksText(p *term.Page) {
 // handlersText names slow handlers. They run on workers, see docs/concepts/state.md.
 func (o *overview) handlersText(p *term.Page) {
 	var slow []string
-	for _, h := range o.Handlers[:min(3, len(o.Handlers))] {
-		if h.MeanMillis >= slowHandlerMillis || (o.Workers.Waiting > 0 && h.MeanMillis >= 0.1) {
+	for _, h := range o.Handlers {
+		// On a busy machine, a few turns of any handler can look slow.
+		isSlow := h.MeanMillis >= slowHandlerMillis && h.MeanMillis*float64(h.Turns) >= slowHandlerTotalMillis
+		if len(slow) < 3 && (isSlow || (o.Workers.Waiting > 0 && h.MeanMillis >= 0.1)) {
 			slow = append(slow, fmt.Sprintf("%s.%s (%.1f ms)", h.Kind, h.Method, h.MeanMillis))
 		}
 	}
@@ -215,8 +217,8 @@ func (o *overview) handlersText(p *term.Page) {
 	}
 }
 
-// slowHandlerMillis is the mean time from which status names a handler while no actor waits.
-const slowHandlerMillis = 5
+// slowHandlerMillis and slowHandlerTotalMillis are the mean and total times from which status names a handler while no actor waits.
+const slowHandlerMillis, slowHandlerTotalMillis = 5, 1000
 
 // ownerTimeout limits how long status waits for the ring owner. Status works without the owner's answer.
 const ownerTimeout = time.Second

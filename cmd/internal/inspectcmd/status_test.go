@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
@@ -43,6 +44,22 @@ func TestStatusFailsIfAPartitionCannotServe(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
+	}
+}
+
+func TestOneDelayedTurnMakesNoSlowHandler(t *testing.T) {
+	views := threeNodes()
+	views["id-n1"].Handlers = []apitypes.HandlerStatus{
+		{Kind: "report", Method: "Build", Turns: 1, MeanMillis: 2000},
+		{Kind: "counter", Method: "Add", Turns: 2, MeanMillis: 9},
+		{Kind: "counter", Method: "Get", Turns: 1, MeanMillis: 8},
+		{Kind: "cart", Method: "Price", Turns: 500, MeanMillis: 6},
+		{Kind: "cart", Method: "Get", Turns: 1e6, MeanMillis: 1},
+	}
+	p := new(term.Terminal).Page()
+	look(views).handlersText(p)
+	if got, want := p.String(), "  slow handlers, mean time: report.Build (2000.0 ms), cart.Price (6.0 ms)\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
