@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -8,8 +9,11 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -23,6 +27,10 @@ var rare = []struct {
 	{stageFormation, []string{"bootstrap.release"}},
 	{stageCanceledReplacement, []string{"a replica failed for good", "a replica was listed again just before its removal"}},
 	{stageFormer, []string{"a former member came back"}},
+	{stageDecommission, []string{ringaudit.ProbeRemovable}},
+	{stageLateFailures, []string{"an earlier attempt failed after a later one was sent"}},
+	{stageSlowSubscriber, []string{"a repeated message got the turn of its recalled one"}},
+	{stageOutageInGrace, []string{"an outage extended a grace period"}},
 	{stageBurst, []string{"a request arrived during the recovery from a refused proposal", "turns ended after their mastership"}},
 	{stageTransfers, []string{"the target of a mastership transfer became unreachable", "a frame of an earlier process was dropped"}},
 	{stageLateSnapshots, []string{"a received snapshot was not needed", "a snapshot arrived while rows were written"}},
@@ -151,6 +159,78 @@ func stageFormer(seed uint64) (Config, func(w *World)) {
 		}
 		w.Start(node)
 		w.Sleep(5 * time.Second)
+	}
+}
+
+// stageDecommission removes a node that keeps running, and so keeps its disk.
+func stageDecommission(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Nodes: 4, Behaviors: both(), brief: true}, func(w *World) {
+		w.Sleep(5 * time.Second)
+		w.Go(RandomCalls)
+		leave := &messages.StandRequest{Node: w.NodeID(3), State: messages.StandingState_STANDING_STATE_LEAVING}
+		if err := w.Client().Ring("Stand", leave); err != nil {
+			w.Fail("decommission: %v", err)
+		}
+		w.sleepUntil(ringaudit.ProbeRemovable)
+	}
+}
+
+// stageLateFailures has a command fail so slowly that its coordinator sends it again.
+func stageLateFailures(seed uint64) (Config, func(w *World)) {
+	fail := listenerCommand("laggard", "Fail")
+	laggard := actors.Define("laggard", actors.On(fail, func(purseTx, deal) (purse, error) { return nil, errors.New("it fails") }))
+	return Config{Seed: seed, Behaviors: []*actors.Behavior{laggard}, brief: true}, func(w *World) {
+		w.Sleep(5 * time.Second)
+		w.SlowHandlers("laggard", 5*time.Second)
+		for node := range w.Nodes() {
+			c := w.Client()
+			c.Only(node)
+			c.Patience(time.Minute)
+			if _, err := fail.Call(c.Context(), c, "a", nil); err == nil {
+				w.Fail("the command has succeeded")
+			}
+		}
+	}
+}
+
+// stageSlowSubscriber fills the stream that a snail shares with a hare, so that a message is recalled while its handler runs.
+func stageSlowSubscriber(seed uint64) (Config, func(w *World)) {
+	cfg := Config{Seed: seed, Partitions: 1, Behaviors: []*actors.Behavior{listener("hare"), listener("snail")}, brief: true}
+	cfg.Limits.SendWindow = 4
+	return cfg, func(w *World) {
+		w.Sleep(5 * time.Second)
+		addSnail(w)
+		w.SlowHandlers("snail", 8*time.Second)
+		c := w.Client()
+		// The history records the outcomes.
+		_, _ = listenerCommand("hare", "Join").Call(c.Context(), c, "a", nil)
+		for !w.met("a repeated message got the turn of its recalled one") {
+			_, _ = listenerCommand("hare", "Tell").Call(c.Context(), c, "a", &trialpb.Deal{Amount: 20})
+			w.Sleep(time.Second)
+		}
+		w.SlowHandlers("snail", 0)
+	}
+}
+
+// stageOutageInGrace stops all nodes for longer than the grace period of a member that has lost its connection.
+func stageOutageInGrace(seed uint64) (Config, func(w *World)) {
+	const grace = 5 * time.Second
+	return Config{Seed: seed, Behaviors: []*actors.Behavior{hall(grace)}, brief: true}, func(w *World) {
+		w.Sleep(5 * time.Second)
+		member, err := scenario.Join(w.Client(), halls[0], actors.Caller{Name: "ann"}, nil)
+		if err != nil {
+			return // the simulated client may lose the answer
+		}
+		member.Drop()
+		w.Sleep(grace / 2)
+		for node := range w.Nodes() {
+			w.Crash(node)
+		}
+		w.Sleep(3 * grace)
+		for node := range w.Nodes() {
+			w.Start(node)
+		}
+		w.Sleep(4 * grace)
 	}
 }
 
