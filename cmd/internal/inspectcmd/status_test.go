@@ -58,7 +58,8 @@ func TestOneDelayedTurnMakesNoSlowHandler(t *testing.T) {
 	}
 	p := new(term.Terminal).Page()
 	look(views).handlersText(p)
-	if got, want := p.String(), "  slow handlers, mean time: report.Build (2000.0 ms), cart.Price (6.0 ms)\n"; got != want {
+	const want = "  slow handlers, mean time: report.Build (2000.0 ms), cart.Price (6.0 ms)\n"
+	if got := p.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
