@@ -98,8 +98,8 @@ func (s *shop) output(args ...string) string {
 	return string(out)
 }
 
-// expect checks that a command prints some texts, wherever it breaks its lines.
-func (s *shop) expect(command string, texts ...string) {
+// expect checks that a command prints some texts, wherever it breaks its lines. It returns the output.
+func (s *shop) expect(command string, texts ...string) string {
 	s.t.Helper()
 	out := s.output(strings.Fields(command)...)
 	s.t.Logf("$ ringmaster %s\n%s", command, out)
@@ -108,6 +108,7 @@ func (s *shop) expect(command string, texts ...string) {
 			s.t.Errorf("'%s' does not print %q", command, text)
 		}
 	}
+	return out
 }
 
 // awaitOutput repeats a command until it prints all texts.

@@ -123,11 +123,7 @@ func TestTransactionsAfterLostMajority(t *testing.T) {
 	l := s.planLoss(2, func(l *loss) bool { return l.left[0] == 1 })
 	all := s.sell(shopCallers, m)
 	locked := s.lose(l, all)
-	s.expect("status", locked.Actor+" is locked", fmt.Sprintf("for %s in partition %d", locked.WaitsFor, locked.Partition),
-		"transactions that wait for partition", "once the missing nodes return")
-	if got := ask[operator.ClusterStatus](s, "status").Locked; got == nil || !slices.Contains(got.Oldest, locked) {
-		t.Errorf("the JSON of status has the locked actors %+v, without %+v", got, locked)
-	}
+	s.checkStatusOfLocks(locked)
 	s.expect("actor inspect "+locked.Actor, locked.Actor, "locked", fmt.Sprint("partition ", locked.Partition))
 	s.expect("actor history --limit 3 "+locked.Actor, "prepared: waits for "+locked.WaitsFor)
 	s.checkOthersServe(l)
@@ -235,6 +231,22 @@ func (s *shop) lose(l *loss, all *sales) (locked apitypes.LockedActor) {
 		return i >= 0
 	})
 	return locked
+}
+
+// checkStatusOfLocks checks that the JSON of status lists a locked actor. The text has room for only the oldest ones, and groups
+// report at different times, so it may name others.
+func (s *shop) checkStatusOfLocks(locked apitypes.LockedActor) {
+	text := s.expect("status", "transactions that wait for partition", "once the missing nodes return")
+	all := ask[operator.ClusterStatus](s, "status").Locked
+	if all == nil || !slices.Contains(all.Oldest, locked) {
+		s.t.Fatalf("the JSON of status has the locked actors %+v, without %+v", all, locked)
+	}
+	named := func(a apitypes.LockedActor) bool {
+		return !lacks(text, a.Actor+" is locked") && !lacks(text, fmt.Sprintf("for %s in partition %d", a.WaitsFor, a.Partition))
+	}
+	if !slices.ContainsFunc(all.Oldest, named) {
+		s.t.Errorf("status names none of the locked actors %+v", all)
+	}
 }
 
 // checkOthersServe checks that new transactions among the remaining partitions commit, and that those that need other
