@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -37,6 +38,17 @@ func (p *Processes) Largest() float64 {
 		}
 	}
 	return most
+}
+
+// startRecordingMemory runs recordMemory in the background. No record follows the return of stop.
+func (r *run) startRecordingMemory() (stop func()) {
+	done := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() { r.recordMemory(done) })
+	return func() {
+		close(done)
+		running.Wait()
+	}
 }
 
 // recordMemory records the memory in use each second until done is closed.

@@ -78,14 +78,14 @@ func runPart(ctx context.Context, cfg Config) (*Result, error) {
 	if err := r.prepare(); err != nil {
 		return nil, err
 	}
-	weighing := make(chan struct{})
-	defer close(weighing)
-	go r.recordMemory(weighing)
+	stopRecording := r.startRecordingMemory()
 	failure := r.play(ctx)
 	if failure == nil {
 		failure = r.finalChecks()
 	}
 	r.verifier.end()
+	// The result shares the timeline's memory.
+	stopRecording()
 	if failure != nil {
 		return nil, fmt.Errorf("the run failed: %w", failure)
 	}
