@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/examples/register"
+	"github.com/ringmaster/ringmaster/examples/register/registerpb"
 	logarchive "github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
@@ -190,7 +192,9 @@ func archiveSurvivesAnOutage(t *testing.T, store *outage) {
 
 func archiveClosesAGap(t *testing.T, store *outage) {
 	cfg := vaultConfig(t)
-	cfg.Partitions, cfg.ReplicaLimits.ArchiveLogBytes = 2, 16<<10
+	const logBytes = 16 << 10
+	cfg.Behaviors = append(cfg.Behaviors, register.Behavior())
+	cfg.Partitions, cfg.ReplicaLimits.ArchiveLogBytes = 2, logBytes
 	shortLogs(&cfg)
 	l := startLocal(t, 1, cfg)
 	v := &vault{t: t}
@@ -205,9 +209,13 @@ func archiveClosesAGap(t *testing.T, store *outage) {
 		<-hanging
 		return false
 	})
-	v.load(admin.n.Client(), 2)
-	v.calls(1000)
-	v.end()
+	// A few large writes end before the gap is found. Writes during the next upload, which hangs too, would cause a second gap.
+	for i := range 4 {
+		value := strings.Repeat(fmt.Sprint(i), 2*logBytes)
+		if _, err := register.Write.Call(t.Context(), admin.n.Client(), "r", &registerpb.WriteRequest{Value: value}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	open := admin.until("the gap shows", func(v *backups.View) bool { return v.Archive.Gap })
 	status, err := admin.n.status.Status(t.Context())
 	if err != nil || !strings.Contains(fmt.Sprint(status.Alerts), "archive_gap") || !status.Backup.Archive.Gap {
