@@ -182,16 +182,16 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 
 // appendRare copies a field for protobuf to decode.
 func appendRare(b []byte, tag, number uint64, value []byte) []byte {
-	b = protowire.AppendVarint(b, tag)
 	switch tag & 7 {
 	case varint:
-		return protowire.AppendVarint(b, number)
+		return protowire.AppendVarint(protowire.AppendVarint(b, tag), number)
 	case fixed64:
-		return protowire.AppendFixed64(b, number)
+		return protowire.AppendFixed64(protowire.AppendVarint(b, tag), number)
 	case length:
-		return protowire.AppendBytes(b, value)
+		return protowire.AppendBytes(protowire.AppendVarint(b, tag), value)
 	}
-	return protowire.AppendFixed32(b, 0) // no known field has this type
+	// No known field has another type, so only the field's number matters for the error.
+	return protowire.AppendFixed32(protowire.AppendTag(b, protowire.Number(tag>>3), protowire.Fixed32Type), 0)
 }
 
 // shared returns b as a string. If that equals before, it returns before and allocates nothing.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
@@ -30,7 +31,7 @@ func checkKnown(message protoreflect.MessageDescriptor, data []byte) error {
 	return eachField(data, func(tag, number uint64, value []byte) error {
 		field := message.Fields().ByNumber(protoreflect.FieldNumber(tag >> 3))
 		switch {
-		case field == nil:
+		case field == nil, !hasWireType(field, tag&7):
 			return unknownField(string(message.Name()), tag)
 		case field.Message() != nil && tag&7 == length:
 			return checkKnown(field.Message(), value)
@@ -39,4 +40,21 @@ func checkKnown(message protoreflect.MessageDescriptor, data []byte) error {
 		}
 		return nil
 	})
+}
+
+// hasWireType reports whether protobuf decodes the field from that wire type. Otherwise, protobuf takes it for an unknown field.
+func hasWireType(field protoreflect.FieldDescriptor, wireType uint64) bool {
+	if field.IsList() && wireType == length {
+		return true // numbers may be packed
+	}
+	switch field.Kind() {
+	case protoreflect.MessageKind, protoreflect.StringKind, protoreflect.BytesKind:
+		return wireType == length
+	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
+		return wireType == fixed64
+	case protoreflect.Fixed32Kind, protoreflect.Sfixed32Kind, protoreflect.FloatKind:
+		return wireType == uint64(protowire.Fixed32Type)
+	default:
+		return wireType == varint
+	}
 }

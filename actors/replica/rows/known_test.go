@@ -2,10 +2,13 @@ package rows
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -64,6 +67,54 @@ func TestNewerEntriesAreNotApplied(t *testing.T) {
 		}
 		if got, err := DecodeEffects(data); !errors.Is(err, ErrNewerVersion) {
 			t.Errorf("%s: %v, %v; want an error that names the newer version", name, got, err)
+		}
+	}
+}
+
+// Protobuf takes a known number with another wire type for an unknown field, and ignores it.
+func TestFieldsOfOtherWireTypesAreNotIgnored(t *testing.T) {
+	const unusedNumber = 999
+	seen := map[protoreflect.FieldDescriptor]bool{}
+	// enclose puts fields of the message at their place in an entry.
+	var visit func(message protoreflect.MessageDescriptor, enclose func([]byte) []byte)
+	visit = func(message protoreflect.MessageDescriptor, enclose func([]byte) []byte) {
+		checkWireTypes(t, message, unusedNumber, enclose)
+		for i := range message.Fields().Len() {
+			field := message.Fields().Get(i)
+			checkWireTypes(t, message, field.Number(), enclose)
+			if field.Message() == nil || field.IsMap() || seen[field] {
+				continue
+			}
+			seen[field] = true
+			visit(field.Message(), func(b []byte) []byte {
+				return enclose(protowire.AppendBytes(protowire.AppendTag(nil, field.Number(), protowire.BytesType), b))
+			})
+		}
+	}
+	visit((&messages.Entry{}).ProtoReflect().Descriptor(), slices.Clone)
+}
+
+// checkWireTypes decodes a zero of each wire type as a field of the message. The decoder must reject those that protobuf does not know.
+func checkWireTypes(t *testing.T, message protoreflect.MessageDescriptor, number protowire.Number, enclose func([]byte) []byte) {
+	t.Helper()
+	for wireType, zero := range map[protowire.Type][]byte{
+		protowire.VarintType:     {0},
+		protowire.Fixed32Type:    make([]byte, 4),
+		protowire.Fixed64Type:    make([]byte, 8),
+		protowire.BytesType:      {0},
+		protowire.StartGroupType: protowire.AppendTag(nil, number, protowire.EndGroupType),
+	} {
+		field := append(protowire.AppendTag(nil, number, wireType), zero...)
+		decoded := dynamicpb.NewMessage(message)
+		if err := proto.Unmarshal(field, decoded); err != nil {
+			t.Fatal(err)
+		}
+		var want error
+		if len(decoded.GetUnknown()) > 0 {
+			want = ErrNewerVersion
+		}
+		if _, err := DecodeEffects(enclose(field)); !errors.Is(err, want) {
+			t.Errorf("field %d of %s with wire type %d: %v, want %v", number, message.Name(), wireType, err, want)
 		}
 	}
 }
