@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -79,6 +80,9 @@ func (a backupAdmin) wantUnbroken(base *backups.Backup) (effects []byte) {
 	for o, err := range r.Segments(ctx, since) {
 		must(err)
 		s, err := r.Load(ctx, o)
+		if logarchive.Skippable(err) && !errors.Is(err, logarchive.ErrDamaged) {
+			continue // pruned meanwhile
+		}
 		must(err)
 		for i, g := range s.Header.GetRanges() {
 			for p := g.GetGroup(); p < g.GetGroup()+uint64(g.GetCount()); p++ {

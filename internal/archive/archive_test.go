@@ -363,7 +363,11 @@ func TestPruneInDirectoryAndStore(t *testing.T) {
 		}
 		notes := chain.hourKey(origin) + "/notes.txt"
 		check(t, folder.Put(t.Context(), notes, []byte("not a segment")))
+		oldest := r.objects()[0]
 		check(t, Prune(t.Context(), folder, chain, needs))
+		if _, err := r.Load(t.Context(), oldest); !Skippable(err) {
+			t.Errorf("a reader cannot skip a segment that was pruned after it was listed: %v", err)
+		}
 		r.wantEntries(1, 28, base, "1/29 1/30")
 		r.wantComplete(r.now)
 		if got := r.objects(); len(got) != 3 {

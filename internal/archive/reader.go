@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,6 +22,12 @@ const headerBytes = 16 << 10
 
 // ErrDamaged marks the error of a segment whose content is wrong, as opposed to a store that fails.
 var ErrDamaged = errors.New("damaged")
+
+// Skippable reports whether a reader may continue after the error of a segment, because it may not need that segment.
+// The segment is damaged, or was deleted after it was listed. Pruning deletes segments that [Reader.Start] includes.
+func Skippable(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, fs.ErrNotExist) || s3.HasCause(err, s3.Gone)
+}
 
 // Reader reads one chain. It is safe for concurrent use.
 //
@@ -116,7 +124,7 @@ func (r *Reader) Start(ctx context.Context, after map[uint64]uint64, near time.T
 			return time.Time{}, err
 		}
 		h, err := r.Header(ctx, o)
-		if err != nil && !errors.Is(err, ErrDamaged) { // an older header serves as well as a damaged one
+		if err != nil && !Skippable(err) { // an older header serves as well
 			return time.Time{}, err
 		}
 		for partition, index := range open {

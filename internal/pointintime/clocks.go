@@ -3,7 +3,6 @@ package pointintime
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -42,7 +41,7 @@ func (l *logs) findCorrections(ctx context.Context, start time.Time) error {
 			continue
 		}
 		h, err := l.reader.Header(ctx, o)
-		if errors.Is(err, archive.ErrDamaged) {
+		if archive.Skippable(err) {
 			stalled = false // the next header shows the same
 		} else if err != nil {
 			return err

@@ -113,7 +113,7 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 	}
 	for s := range loadSegments(ctx, l.reader, l.reader.Segments(ctx, start)) {
 		// After a change of keys, the first segments may be for the old key, and have only entries of the base backup.
-		if errors.Is(s.err, archive.ErrDamaged) || errors.Is(s.err, backups.ErrWrongIdentity) {
+		if archive.Skippable(s.err) || errors.Is(s.err, backups.ErrWrongIdentity) {
 			l.damage = s.err
 			continue
 		} else if s.err != nil {
