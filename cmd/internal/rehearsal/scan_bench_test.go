@@ -40,6 +40,8 @@ func BenchmarkScan(b *testing.B) {
 	}
 	if _, err := os.Stat(location); err != nil {
 		f := newFixture(b, uint32(envNumber(b, "PARTITIONS", 1)), program...)
+		// The programs that scan the archive lack some of these methods and this package's topics, which would fail the rehearsal.
+		f.manifest.Programs = nil
 		fillShop(f, envNumber(b, "ACTORS", 10_000), program)
 		identity, recipient, err := backups.NewKey()
 		f.check(err)
