@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync/atomic"
 )
 
@@ -87,6 +88,9 @@ func addOverHTTP(path string) func(*run) error {
 	}
 }
 
+// restateConflict is Restate's occasional answer to the first request for a run. The run has started, so the caller waits for its result.
+const restateConflict = "the workflow method was already invoked"
+
 // executeOverHTTP runs the workflow at a path, which has a %d for the run's ID. One request starts a new
 // run and waits for its result, which must equal the number of steps. Each caller has its own connection.
 func executeOverHTTP(path string, result func(response []byte) (int, error)) func(*run) error {
@@ -98,7 +102,11 @@ func executeOverHTTP(path string, result func(response []byte) (int, error)) fun
 		var ids atomic.Int64
 		steps := []byte(strconv.Itoa(r.size))
 		r.startBlocking(func(ctx context.Context, caller int) error {
-			response, err := conns[caller].post(ctx, fmt.Sprintf(path, ids.Add(1)), steps)
+			id := ids.Add(1)
+			response, err := conns[caller].post(ctx, fmt.Sprintf(path, id), steps)
+			if err != nil && strings.Contains(err.Error(), restateConflict) {
+				response, err = fetch(ctx, fmt.Sprintf("http://%s/restate/workflow/Steps/%d/attach", conns[caller].RemoteAddr(), id), "")
+			}
 			if err != nil {
 				return err
 			}
