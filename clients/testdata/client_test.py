@@ -38,6 +38,17 @@ def control(path: str) -> str:
         return str(response.read().decode())
 
 
+def terminating(method: Callable[..., None], completes: bool) -> Callable[..., None]:
+    """Returns a method that gets SIGTERM at its end if it completes, and otherwise at its start."""
+
+    def wrapper(*args: object) -> None:
+        if completes:
+            method(*args)
+        signal.raise_signal(signal.SIGTERM)
+
+    return wrapper
+
+
 class ClientTest(unittest.TestCase):
     def setUp(self) -> None:
         self.client = self.enterContext(Client(NODES, token=TOKEN, timeout=TIMEOUT))
@@ -182,6 +193,16 @@ class ClientTest(unittest.TestCase):
 
     def test_the_child_of_a_worker_is_no_worker(self) -> None:
         subprocess.run([sys.executable, "forking_worker.py"], check=True, timeout=TIMEOUT)
+
+    def test_a_worker_stops_while_it_starts(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
+        for owner, name in [(socket.socket, "listen"), (threading.Thread, "start")]:
+            for completes in [False, True]:
+                with self.subTest(name, completes=completes), mock.patch.object(owner, name, terminating(getattr(owner, name), completes)):
+                    try:
+                        Worker(os.environ["WORKER_SECRET"]).serve("127.0.0.1", 0)
+                    except KeyboardInterrupt:  # it would end all tests
+                        self.fail("the signal's exception escaped")
 
     def test_tls_is_never_ignored(self) -> None:
         tls = ssl.create_default_context()

@@ -65,18 +65,18 @@ class Worker:
 
     def serve(self, host: str, port: int) -> None:
         """Serves until SIGINT or SIGTERM, and then lets the running attempts finish. Call it in the main thread."""
-        signal.signal(signal.SIGTERM, _interrupt)
-        with self.server(host, port) as server:
+        # The first signal may arrive at any step of the start. A second one interrupts the cleanup.
+        with contextlib.ExitStack() as cleanup, contextlib.suppress(KeyboardInterrupt):
+            signal.signal(signal.SIGTERM, _interrupt)
+            server = cleanup.enter_context(self.server(host, port))
             if hasattr(os, "register_at_fork"):
                 os.register_at_fork(after_in_child=functools.partial(_leave, server.socket))
             # In this thread, the signal's exception could break a connection that the server is accepting.
-            threading.Thread(target=server.serve_forever, args=(CHECK_INTERVAL,), daemon=True).start()
-            try:
-                with contextlib.suppress(KeyboardInterrupt):
-                    while True:
-                        time.sleep(CHECK_INTERVAL)  # a signal that another thread receives does not end a sleep
-            finally:
-                server.shutdown()
+            acceptor = _Acceptor(server)
+            cleanup.callback(acceptor.stop)
+            acceptor.start()
+            while True:
+                time.sleep(CHECK_INTERVAL)  # a signal that another thread receives does not end a sleep
 
     def _verify(self, message_id: str, timestamp: str, signatures: str, body: bytes) -> str | None:
         """Checks a signature of Standard Webhooks, and returns what is wrong."""
@@ -87,6 +87,24 @@ class Worker:
             if any(hmac.compare_digest(got.encode(), want) for got in signatures.split()):
                 return None
         return "the signature does not match the worker's secret"
+
+
+class _Acceptor(threading.Thread):
+    """Accepts a server's connections. Stopping is safe even if a signal has interrupted start."""
+
+    def __init__(self, server: ThreadingHTTPServer) -> None:
+        super().__init__(daemon=True)
+        self._server = server
+        # The first of run and stop takes this lock, because shutdown blocks forever if the server never runs.
+        self._first = threading.Lock()
+
+    def run(self) -> None:
+        if self._first.acquire(blocking=False):
+            self._server.serve_forever(CHECK_INTERVAL)
+
+    def stop(self) -> None:
+        if not self._first.acquire(blocking=False):
+            self._server.shutdown()
 
 
 def _interrupt(*_: object) -> None:
