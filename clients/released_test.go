@@ -25,6 +25,9 @@ func TestReleasedPackages(t *testing.T) {
 			}
 			s := newStage(t)
 			s.install(t, source)
+			if commit == "909014db" {
+				s.skipForkingWorker(t)
+			}
 			s.writeTypes(t)
 			s.run(t, tool(t, "esbuild"), "client.test.ts", "socket.test.ts", "worker.ts",
 				"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")
@@ -32,4 +35,15 @@ func TestReleasedPackages(t *testing.T) {
 			s.testWorkers(t)
 		})
 	}
+}
+
+// skipForkingWorker skips a script that calls no node. It sometimes fails on a bug of the released package,
+// whose worker exits with a traceback if SIGTERM arrives while it starts. TestPackages runs it with the current package.
+func (s *stage) skipForkingWorker(t *testing.T) {
+	const definition = "    def test_the_child_of_a_worker_is_no_worker("
+	const decorator = "    @unittest.skip('this release mishandles an early SIGTERM')\n"
+	file := filepath.Join(s.dir, "client_test.py")
+	script, err := os.ReadFile(file)
+	check(t, err)
+	check(t, os.WriteFile(file, []byte(strings.Replace(string(script), definition, decorator+definition, 1)), 0o600))
 }
