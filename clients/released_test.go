@@ -26,7 +26,7 @@ func TestReleasedPackages(t *testing.T) {
 			s := newStage(t)
 			s.install(t, source)
 			if commit == "909014db" {
-				s.skipForkingWorker(t)
+				s.delayForkingWorker(t)
 			}
 			s.writeTypes(t)
 			s.run(t, tool(t, "esbuild"), "client.test.ts", "socket.test.ts", "worker.ts",
@@ -37,13 +37,16 @@ func TestReleasedPackages(t *testing.T) {
 	}
 }
 
-// skipForkingWorker skips a script that calls no node. It sometimes fails on a bug of the released package,
-// whose worker exits with a traceback if SIGTERM arrives while it starts. TestPackages runs it with the current package.
-func (s *stage) skipForkingWorker(t *testing.T) {
-	const definition = "    def test_the_child_of_a_worker_is_no_worker("
-	const decorator = "    @unittest.skip('this release mishandles an early SIGTERM')\n"
-	file := filepath.Join(s.dir, "client_test.py")
+// delayForkingWorker makes a script fork and send SIGTERM only once its worker has started, which the worker's first sleep shows.
+// The released worker exits with a traceback if the signal arrives earlier.
+func (s *stage) delayForkingWorker(t *testing.T) {
+	const start = "threading.Thread(target=fork_and_stop).start()\n"
+	const delayed = `sleep = time.sleep
+def first_sleep(_):
+    time.sleep = sleep
+    ` + start + "time.sleep = first_sleep\n"
+	file := filepath.Join(s.dir, "forking_worker.py")
 	script, err := os.ReadFile(file)
 	check(t, err)
-	check(t, os.WriteFile(file, []byte(strings.Replace(string(script), definition, decorator+definition, 1)), 0o600))
+	check(t, os.WriteFile(file, []byte(strings.Replace(string(script), start, delayed, 1)), 0o600))
 }
