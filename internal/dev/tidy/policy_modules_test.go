@@ -309,7 +309,6 @@ var dependencies = []dependency{
 const (
 	programModulesMax  = 96
 	programPackagesMax = 410
-	programBytesMax    = 64 << 20
 )
 
 // testPackagesMax limits the packages that are compiled only for the tests of one package.

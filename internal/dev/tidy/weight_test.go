@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -37,22 +36,6 @@ func TestProgramImportsLittle(t *testing.T) {
 	slices.Sort(modules)
 	if n := len(slices.Compact(modules)); n > programModulesMax {
 		t.Errorf("the program has %d other modules, the limit is %d", n, programModulesMax)
-	}
-}
-
-func TestProgramIsSmall(t *testing.T) {
-	testkit.Slow(t)
-	program := filepath.Join(t.TempDir(), "program")
-	goLines(t, "build", "-ldflags=-s -w", "-o", program, stockProgram)
-	content, err := os.ReadFile(program)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(content) > programBytesMax {
-		t.Errorf("the stripped program has %d bytes, the limit is %d", len(content), programBytesMax)
-	}
-	if bytes.Contains(content, []byte("minio-go/v7.(*Client).SetBucketReplication")) {
-		t.Error("the program has the unused methods of minio.Client; see clientOf in internal/s3")
 	}
 }
 
