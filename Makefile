@@ -50,7 +50,7 @@ COMMANDS      ?= 10000
 PLANTS        ?= all
 REACH         ?= 2h
 # The releases. Their API must keep compiling and their data must stay readable.
-RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d 909014db
+RELEASES      := f3d49df d8fed1c b8f22ad1 c212614d 909014db 186cb999
 # upgrade, breaking: the releases to check.
 RELEASE       ?= $(RELEASES)
 # fuzz, sim: the time in minutes. nightly: that of each open-ended step.

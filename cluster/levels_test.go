@@ -132,29 +132,29 @@ func testNewClusterIsReadyAtItsLevel(t *testing.T) {
 
 func finalizeUpgrade(t *testing.T, l *Local) {
 	t.Helper()
-	waitFor(t, "level 6", func() bool {
+	waitFor(t, "level 7", func() bool {
 		request, _ := http.NewRequestWithContext(within(t, patience),
 			http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
 		request.Close = true
 		response, err := http.DefaultClient.Do(request)
-		return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level6)
+		return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level7)
 	})
 }
 
 // A cluster of any release keeps its level under the new program, can return to the old one,
-// and takes backups of level 6 only after its upgrade is finalized.
-func TestUpgradeToLevel6(t *testing.T) {
+// and takes backups of level 7 only after its upgrade is finalized.
+func TestUpgradeToLevel7(t *testing.T) {
 	testkit.Slow(t)
-	inVirtualTime(t, testUpgradeToLevel6)
+	inVirtualTime(t, testUpgradeToLevel7)
 }
 
-func testUpgradeToLevel6(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "level6")
+func testUpgradeToLevel7(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "level7")
 	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(),
-		BackupConfig{Path: path}); err != nil || m.GetFormat() != 6 {
-		t.Fatalf("the backup of a new cluster has format %d, want 6: %v", m.GetFormat(), err)
+		BackupConfig{Path: path}); err != nil || m.GetFormat() != 7 {
+		t.Fatalf("the backup of a new cluster has format %d, want 7: %v", m.GetFormat(), err)
 	}
-	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3, ring.Level4, ring.Level5} {
+	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3, ring.Level4, ring.Level5, ring.Level6} {
 		cfg := testConfig(t)
 		cfg.level = &old
 		l := startLocal(t, 3, cfg)
@@ -177,7 +177,7 @@ func testUpgradeToLevel6(t *testing.T) {
 		}
 		restart(&old, "n1")
 		restart(nil, "n1", "n3")
-		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level6 })
+		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level7 })
 		for _, n := range l.Nodes() {
 			used := n.engine.Table().GetLevel()
 			if marked := n.store.Identity().GetLevel(); used != old || marked > old {
@@ -190,15 +190,15 @@ func testUpgradeToLevel6(t *testing.T) {
 		}
 		finalizeUpgrade(t, l)
 		for _, n := range l.Nodes() {
-			if marked := n.store.Identity().GetLevel(); marked != ring.Level6 {
-				t.Errorf("the store of %s has level %d, want 6", n.Name(), marked)
+			if marked := n.store.Identity().GetLevel(); marked != ring.Level7 {
+				t.Errorf("the store of %s has level %d, want 7", n.Name(), marked)
 			}
 		}
-		if got := feature.ErasedRejections.FromStart(newest(l.Nodes())); got != (old == ring.Level5) {
+		if got := feature.ErasedRejections.FromStart(newest(l.Nodes())); got != (old >= ring.Level5) {
 			t.Errorf("a cluster of level %d has had the features of level 5 from the start: %t", old, got)
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
-			t.Errorf("a cluster of level %d claims to have had level 6 from the start", old)
+			t.Errorf("a cluster of level %d claims to have had level 7 from the start", old)
 		}
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
 			t.Errorf("restore after the upgrade from level %d: %v", old, err)

@@ -25,7 +25,7 @@ import (
 
 // Level is the highest feature level that this program supports; see
 // messages.Member.level. Package ring defines the levels.
-const Level = ring.Level6
+const Level = ring.Level7
 
 // Config connects a node with its environment: a real machine or a simulation.
 type Config struct {

@@ -19,6 +19,8 @@ const (
 	Level5 = 5
 	// Level6 adds data that programs of Level5 would misread or lose.
 	Level6 = 6
+	// Level7 adds data that programs of Level6 would misread or lose.
+	Level7 = 7
 )
 
 // Allows reports whether a cluster with this table uses a level.

@@ -152,7 +152,7 @@ func writePartitions(t testing.TB, w *Writer, s memorySource) *messages.BackupMa
 
 func TestFormatFollowsTheLevel(t *testing.T) {
 	for level, want := range map[uint32]uint32{
-		0: 1, ring.FirstLevel: 1, ring.Level2: 2, ring.Level3: 3, ring.Level4: 4, ring.Level5: 5, ring.Level6: 6,
+		0: 1, ring.FirstLevel: 1, ring.Level2: 2, ring.Level3: 3, ring.Level4: 4, ring.Level5: 5, ring.Level6: 6, ring.Level7: 7,
 	} {
 		if got := formatOf(&messages.BackupManifest{Table: &messages.Table{Level: level}}); got != want {
 			t.Errorf("level %d: format %d, want %d", level, got, want)

@@ -37,15 +37,17 @@ import (
 //     checkpoints. It also marks a backup that lacks lost partitions, which older programs
 //     would call complete.
 //   - Format 4 marks a cluster of feature level 4, and a backup that lacks damaged actors.
-//   - Formats 5 and 6 mark a cluster of that feature level.
-const Format = 6
+//   - Formats 5 to 7 mark a cluster of that feature level.
+const Format = 7
 
 // formatOf returns the oldest format that can describe a backup.
 func formatOf(m *messages.BackupManifest) uint32 {
 	switch {
 	// A finalized level may come into use between the reads of the table and of the rows.
-	case ring.Finalized(m.GetTable()) >= ring.Level6:
+	case ring.Finalized(m.GetTable()) >= ring.Level7:
 		return Format
+	case ring.Finalized(m.GetTable()) >= ring.Level6:
+		return 6
 	case ring.Finalized(m.GetTable()) >= ring.Level5:
 		return 5
 	case ring.Finalized(m.GetTable()) >= ring.Level4, len(m.GetSkipped()) > 0:

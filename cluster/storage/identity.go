@@ -17,13 +17,13 @@ import (
 // FormatVersion is the newest store format that this program can read. It writes the
 // oldest one for the identity's feature level, so that an older program can open the
 // store until the upgrade is finalized.
-const FormatVersion = 6
+const FormatVersion = 7
 
 // engineFormats are the formats of Pebble's files for each format version, starting at 1.
 // A new format of the library needs a new version here.
 var engineFormats = [FormatVersion]pebble.FormatMajorVersion{ //nolint:gochecknoglobals // constant
 	pebble.FormatValueSeparation, pebble.FormatValueSeparation, pebble.FormatValueSeparation, pebble.FormatValueSeparation,
-	pebble.FormatValueSeparation, pebble.FormatValueSeparation,
+	pebble.FormatValueSeparation, pebble.FormatValueSeparation, pebble.FormatValueSeparation,
 }
 
 // formatFor returns the format version for a node's feature level.

@@ -131,7 +131,7 @@ func TestOpenErrors(t *testing.T) {
 		{"manifest lost", Config{Dir: at("halved")}, Corrupt, "no manifest"},
 		{"no identity", Config{Dir: at("anonymous")}, Corrupt, "move the directory away"},
 		{"used by another process", Config{Dir: at("used")}, InUse, "another process"},
-		{"newer format", Config{Dir: at("newer")}, TooNew, "format 7"},
+		{"newer format", Config{Dir: at("newer")}, TooNew, "format 8"},
 		{"not allowed to create", Config{FS: failing(errorfs.OpMkdirAll, syscall.EACCES)}, Unreadable, "permission denied"},
 		{"not allowed to list", Config{FS: failing(errorfs.OpList, syscall.EACCES)}, Unreadable, "permission denied"},
 		{"read-only", Config{FS: failing(errorfs.OpLock, syscall.EROFS)}, Unreadable, "read-only"},

@@ -158,7 +158,7 @@ type Config struct {
 }
 
 // MaxSkew is the maximum difference between the feature levels of connected programs. A
-// cluster is upgraded node by node, and each level can read the previous one. Levels 3 to 6
+// cluster is upgraded node by node, and each level can read the previous one. Levels 3 to 7
 // count as level 2 here: they can also read level 1.
 const MaxSkew = 1
 

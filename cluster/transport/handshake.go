@@ -164,9 +164,9 @@ func (t *Transport) hello(want string, lane Lane) *messages.LinkHello {
 }
 
 // skewLevel returns the level that MaxSkew applies to. Programs of level 1 check the skew
-// too, so a program of level 3 to 6 must present itself as level 2 to upgrade their cluster.
+// too, so a program of level 3 to 7 must present itself as level 2 to upgrade their cluster.
 func skewLevel(level uint32) uint32 {
-	if level >= 3 && level <= 6 {
+	if level >= 3 && level <= 7 {
 		return 2
 	}
 	return level

@@ -36,7 +36,7 @@ func TestFeatureLevels(t *testing.T) {
 	for _, test := range []struct {
 		ours, theirs uint32
 		fits         bool
-	}{{0, 0, true}, {0, 1, true}, {1, 0, true}, {7, 8, true}, {0, 2, false}, {2, 0, false}, {9, 7, false}} {
+	}{{0, 0, true}, {0, 1, true}, {1, 0, true}, {8, 9, true}, {0, 2, false}, {2, 0, false}, {10, 8, false}} {
 		h := validHello()
 		h.Level = test.theirs
 		if r := at(test.ours).checkPeer(h); (r == nil) != test.fits || (r != nil && r.code != codeLevel) {
@@ -56,14 +56,14 @@ func TestFeatureLevels(t *testing.T) {
 	}
 }
 
-// Programs of level 1 refuse a hello whose level is above 2. A program of level 6 must link to
+// Programs of level 1 refuse a hello whose level is above 2. A program of level 7 must link to
 // them until the upgrade is finalized, and only to its like afterwards.
-func TestLevel6LinksToEveryRelease(t *testing.T) {
+func TestLevel7LinksToEveryRelease(t *testing.T) {
 	var needed atomic.Uint32
 	b := newBook()
-	one := startNode(t, b, "one", func(c *Config) { c.Level, c.LevelNeeded = 6, needed.Load })
-	if h := one.hello("two", 0); h.GetLevel() != 2 || h.GetNewestLevel() != 6 {
-		t.Errorf("the hello has level %d and newest level %d, want 2 and 6", h.GetLevel(), h.GetNewestLevel())
+	one := startNode(t, b, "one", func(c *Config) { c.Level, c.LevelNeeded = 7, needed.Load })
+	if h := one.hello("two", 0); h.GetLevel() != 2 || h.GetNewestLevel() != 7 {
+		t.Errorf("the hello has level %d and newest level %d, want 2 and 7", h.GetLevel(), h.GetNewestLevel())
 	}
 	for _, test := range []struct {
 		needed, level, newest uint32
@@ -82,6 +82,8 @@ func TestLevel6LinksToEveryRelease(t *testing.T) {
 		{5, 2, 5, true},
 		{6, 2, 5, false},
 		{6, 2, 6, true},
+		{7, 2, 6, false},
+		{7, 2, 7, true},
 	} {
 		h := validHello()
 		h.Level, h.NewestLevel = test.level, test.newest
@@ -90,11 +92,11 @@ func TestLevel6LinksToEveryRelease(t *testing.T) {
 			t.Errorf("%+v: %v", test, r)
 		}
 	}
-	two := startNode(t, b, "two", func(c *Config) { c.Level = 6 })
+	two := startNode(t, b, "two", func(c *Config) { c.Level = 7 })
 	two.Connect("one")
 	two.wantNotice(t, "one", true)
-	if got := two.Peers()[0].Level; got != 6 {
-		t.Errorf("node one reports level %d, want 6", got)
+	if got := two.Peers()[0].Level; got != 7 {
+		t.Errorf("node one reports level %d, want 7", got)
 	}
 }
 

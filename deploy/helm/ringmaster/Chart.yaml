@@ -3,7 +3,7 @@ name: ringmaster
 description: Replicated actors for Go
 type: application
 version: 0.1.0
-appVersion: 0.6.0-dev
+appVersion: 0.7.0-dev
 # Pods wait before they stop (preStop.sleep).
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/ringmaster/ringmaster
