@@ -6,6 +6,7 @@ modules:
   - path: cluster/sim/testdata
   - path: internal/dev/life/app
   - path: internal/dev/mistakes/testdata
+  - path: internal/dev/specimens
   - path: cmd/internal/rehearsal/testdata
 lint:
   use:
