@@ -3,6 +3,7 @@
 package configfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
 // A Setting is one key of a file.
@@ -65,6 +67,11 @@ type file struct {
 
 func (f *file) problem(line int, key, format string, args ...any) {
 	f.problems = append(f.problems, Problem{line, key, fmt.Sprintf(format, args...)})
+}
+
+// syntaxProblem reports a syntax error of JSON or TOML. Their parsers name only a byte of an unusual space.
+func (f *file) syntaxProblem(text []byte, line int, message string) {
+	f.problem(line, "", "%s", cmp.Or(yamlfile.OddSpace(strings.Split(string(text), "\n")[line-1]), message))
 }
 
 // add adds a setting unless the file already has its key.

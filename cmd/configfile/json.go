@@ -65,7 +65,7 @@ func (f *file) lenientJSON(text []byte) {
 	commented := slices.ContainsFunc(f.settings, func(s Setting) bool { return strings.HasPrefix(s.Key, "/") })
 	if invalid && (unreadable || commented) {
 		*f = file{}
-		f.problem(lineAt(text, max(syntax.Offset-1, 0)), "", "invalid JSON: %v", syntax)
+		f.syntaxProblem(text, lineAt(text, max(syntax.Offset-1, 0)), "invalid JSON: "+syntax.Error())
 	}
 }
 

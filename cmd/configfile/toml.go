@@ -31,7 +31,7 @@ func (f *file) toml(text []byte) {
 		if len(syntax.Highlight) > 0 {
 			line = p.Shape(p.Range(syntax.Highlight)).Start.Line
 		}
-		f.problem(line, "", "invalid TOML: %s; write settings as NAME = \"VALUE\"", syntax.Message)
+		f.syntaxProblem(text, line, "invalid TOML: "+syntax.Message+`; write settings as NAME = "VALUE"`)
 	}
 }
 

@@ -1,51 +1,29 @@
 package configfile
 
 import (
-	"bytes"
-	"errors"
-	"io"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
-var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)`)
-
-// needsQuotes matches a value or an item that starts like an IPv6 address, a wildcard or a placeholder.
-// The parser's error names neither the cause nor, often, the right line.
-var needsQuotes = regexp.MustCompile(`^\s*(?:-|[\w-]+:)\s+(?:\[(?:[^#"']*,)?\s*)?(\[[\w:.%]*\]:\d+|\[::\]|\*[.:][^\s,\]]*|[@%]\S+)`)
-
 func (f *file) yaml(text []byte) {
-	documents := yaml.NewDecoder(bytes.NewReader(text))
-	for read := false; ; {
-		var document yaml.Node
-		if err := documents.Decode(&document); err != nil {
-			if !errors.Is(err, io.EOF) {
-				f.yamlSyntax(text, err)
-			}
-			return
-		}
-		switch root := document.Content[0]; {
-		case root.Tag == "!!null":
-		case read:
-			f.problem(document.Line, "", "a second document begins; write all settings in the first one")
-			return
-		case root.Kind != yaml.MappingNode:
-			f.problem(root.Line, "", "write settings as NAME: VALUE, with a space after the colon")
-			return
-		default:
-			read = true
-			for i := 0; i+1 < len(root.Content); i += 2 {
-				f.yamlSetting(root.Content[i], root.Content[i+1])
-			}
+	switch root, p := yamlfile.Read(text); {
+	case p != nil:
+		f.problem(p.Line, "", "%s", p.Text)
+	case root == nil:
+	case root.Kind != yaml.MappingNode:
+		f.problem(root.Line, "", "write settings as NAME: VALUE, with a space after the colon")
+	default:
+		for i := 0; i+1 < len(root.Content); i += 2 {
+			f.yamlSetting(root.Content[i], root.Content[i+1])
 		}
 	}
 }
 
 func (f *file) yamlSetting(key, value *yaml.Node) {
-	value = resolved(value)
+	value = yamlfile.Resolved(value)
 	s, items := Setting{Key: key.Value, Line: key.Line}, []*yaml.Node{value}
 	switch {
 	case key.Kind != yaml.ScalarNode || key.Tag == "!!merge":
@@ -58,7 +36,7 @@ func (f *file) yamlSetting(key, value *yaml.Node) {
 		s.List, items = true, value.Content
 	}
 	for _, item := range items {
-		item = resolved(item)
+		item = yamlfile.Resolved(item)
 		switch {
 		case item.Tag == "!!null":
 		case !strings.HasPrefix(item.Tag, "!!") || item.Tag == "!!binary":
@@ -75,33 +53,4 @@ func (f *file) yamlSetting(key, value *yaml.Node) {
 		}
 	}
 	f.add(s)
-}
-
-func resolved(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return n.Alias
-	}
-	return n
-}
-
-// yamlSyntax reports a syntax error. Editors that insert tabs are its most common cause.
-func (f *file) yamlSyntax(text []byte, err error) {
-	line := 0
-	message := err.Error()
-	if parts := yamlError.FindStringSubmatch(message); parts != nil {
-		line, _ = strconv.Atoi(parts[1])
-		message = parts[2]
-	}
-	for i, content := range strings.Split(string(text), "\n") {
-		indent := content[:len(content)-len(strings.TrimLeft(content, " \t"))]
-		if strings.Contains(indent, "\t") && i+1 >= line-1 {
-			f.problem(i+1, "", "the line is indented with a tab; YAML allows only spaces")
-			return
-		}
-		if parts := needsQuotes.FindStringSubmatch(content); parts != nil {
-			f.problem(i+1, "", "YAML does not take %s as text; put the value in quotes", parts[1])
-			return
-		}
-	}
-	f.problem(line, "", "invalid YAML: %s", message)
 }

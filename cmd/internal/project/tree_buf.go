@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
 var bufNames = []string{"buf.yaml", "buf.work.yaml", "buf.gen.yaml"}
@@ -91,7 +92,7 @@ func readBufFiles(locations []string) (parsed []*bufFile, err error) {
 			continue
 		}
 		if err == nil {
-			err = yaml.Unmarshal(text, f)
+			_, err = yamlfile.Schema{Foreign: true}.Decode(text, f)
 		}
 		if err == nil && f.Managed.Enabled {
 			f.rules, err = f.decodeRules()

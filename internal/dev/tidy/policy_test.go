@@ -218,7 +218,7 @@ var exceptions = []exception{
 	{"error text", "cluster/gossip/listen.go", "memberlist does not wrap its errors"},
 	{"error text", "cluster/storage/directory.go", "an error of Pebble without a type"},
 	{"error text", "cluster/storage/errors.go", "errors of Pebble without a type"},
-	{"error text", "cmd/configfile/yaml.go", "the YAML parser has the line only in its text"},
+	{"error text", "internal/yamlfile/read.go", "the errors of the YAML parser have no type"},
 	{"error text", "cmd/internal/nodeapi/command.go", "an error of net/http without a type"},
 	{"error text", "cmd/internal/nodeapi/errors.go", "errors of crypto/tls and net/http without a type"},
 	{"error text", "cmd/protogo/protogo.go", "an error of the protobuf compiler without a type"},

@@ -1,9 +1,10 @@
 package journal
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -39,14 +40,17 @@ func (s ScriptStep) Actor() actors.ActorID { return actors.ActorID{Kind: s.Kind,
 
 // ReadScript reads steps from a JSON file. They must fit the behaviors.
 func ReadScript(path string, behaviors []*actors.Behavior) ([]ScriptStep, error) {
-	f, err := os.Open(path)
+	text, err := files.ReadText(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the requests: %w", err)
 	}
-	defer f.Close()
 	var steps []ScriptStep
-	if err := json.NewDecoder(files.Text(f)).Decode(&steps); err != nil || steps == nil {
-		return nil, fmt.Errorf("%s is not the requests.json of a failure report", path)
+	if err := json.Unmarshal(text, &steps); err != nil || steps == nil {
+		where := ""
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+			where = fmt.Sprintf(": line %d: %v", bytes.Count(text[:max(syntax.Offset-1, 0)], []byte("\n"))+1, syntax)
+		}
+		return nil, fmt.Errorf("%s is not the requests.json of a failure report%s", path, where)
 	}
 	for _, s := range steps {
 		if s.Jump <= 0 && s.Number == 0 && !slices.ContainsFunc(behaviors, func(b *actors.Behavior) bool {
