@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
 // newFileText is a new access file. Clients with the certificates of 'ringmaster certs' have
@@ -31,7 +32,7 @@ func Create(name string) error {
 
 // PutToken adds a token to a file, or replaces the one with its name. Comments stay.
 func PutToken(name string, t Token) error {
-	return edit(name, func(e *editor) error { return e.put("tokens", t.Name, t) })
+	return edit(name, func(e *editor) error { return e.putToken(&t) })
 }
 
 // AddToken adds a token to a file. If a token that is not revoked has its name, the error
@@ -41,7 +42,7 @@ func AddToken(name string, t Token) error {
 		if slices.ContainsFunc(e.file.Tokens, func(old Token) bool { return old.Name == t.Name && !old.Revoked }) {
 			return fmt.Errorf("token %q: %w", t.Name, fs.ErrExist)
 		}
-		return e.put("tokens", t.Name, t)
+		return e.putToken(&t)
 	})
 }
 
@@ -79,6 +80,9 @@ func edit(name string, change func(*editor) error) error {
 	if err != nil {
 		return fmt.Errorf("access file: %w", err)
 	}
+	if _, err := parseStrictly(text); err != nil {
+		return fmt.Errorf("access file %s: %w", name, err)
+	}
 	changed, err := edited(text, change)
 	if err != nil {
 		return fmt.Errorf("access file %s: %w", name, err)
@@ -94,32 +98,63 @@ func edited(text []byte, change func(*editor) error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var document yaml.Node
-	if err := yaml.Unmarshal(text, &document); err != nil {
-		return nil, err
+	var out bytes.Buffer
+	// Parse has read the document with the rules. Later ones stay, for their author to correct.
+	documents, _ := yamlfile.Documents(text)
+	if len(documents) == 0 && len(text) > 0 {
+		fmt.Fprintf(&out, "%s\n", bytes.TrimSpace(text)) // the parser drops comments that belong to nothing
 	}
-	if len(document.Content) == 0 {
-		document = yaml.Node{Kind: yaml.DocumentNode, Content: []*yaml.Node{{Kind: yaml.MappingNode}}, HeadComment: document.HeadComment}
+	if at := slices.IndexFunc(documents, func(d *yaml.Node) bool { return !yamlfile.IsNull(d.Content[0]) }); at >= 0 {
+		documents = documents[at:]
+	} else {
+		documents = []*yaml.Node{{Kind: yaml.DocumentNode, Content: []*yaml.Node{{Kind: yaml.MappingNode}}}}
 	}
-	e.root = document.Content[0]
-	if e.root.Kind != yaml.MappingNode {
-		e.root = &yaml.Node{Kind: yaml.MappingNode}
-		document.Content[0] = e.root
-	}
+	e.root = documents[0].Content[0]
 	if err := change(e); err != nil {
 		return nil, err
 	}
 	if e.file.Revision > 0 {
-		*e.value("revision") = yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatUint(e.file.Revision+1, 10)}
+		revision := e.value("revision")
+		*revision = yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatUint(e.file.Revision+1, 10), LineComment: revision.LineComment}
 	}
-	var out bytes.Buffer
+	keepReadable(e.root, make(map[*yaml.Node]bool))
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
-	if err := encoder.Encode(&document); err != nil {
-		return nil, err
+	for _, d := range documents {
+		if err := encoder.Encode(d); err != nil {
+			return nil, err
+		}
 	}
 	_, err = Parse(out.Bytes())
 	return out.Bytes(), err
+}
+
+// keepReadable repairs what an edit may break: it quotes text that needs it, and moves the content of an anchor
+// whose entry was replaced to its first alias. anchors are those that precede the node.
+func keepReadable(n *yaml.Node, anchors map[*yaml.Node]bool) {
+	if yamlfile.NeedsQuotes(n) {
+		n.Style = yaml.DoubleQuotedStyle
+	}
+	if n.Anchor != "" {
+		anchors[n] = true
+	}
+	if n.Tag == "!!merge" {
+		n.Tag = "" // the encoder would print it
+	}
+	for i, child := range n.Content {
+		if child.Kind == yaml.AliasNode && !anchors[child.Alias] {
+			n.Content[i] = child.Alias
+		}
+		keepReadable(n.Content[i], anchors)
+	}
+}
+
+// putToken checks a token first, because the file would leave out an empty list of kinds, which then means no limit.
+func (e *editor) putToken(t *Token) error {
+	if err := t.check(); err != nil && !t.Revoked {
+		return err
+	}
+	return e.put(tokensList, t.Name, t)
 }
 
 // value returns the value of a top-level field, which it adds if it is missing.

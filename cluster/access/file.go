@@ -19,6 +19,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
 // File is the content of an access file, in YAML. Unknown fields are errors.
@@ -89,7 +90,7 @@ type OIDCConfig struct {
 
 // OIDCGrant sets the rights of tokens with a value in their claim.
 type OIDCGrant struct {
-	// Value may be empty with the role user. The grant then applies to all tokens of the audience.
+	// Value may be left out with the role user. The grant then applies to all tokens of the audience.
 	Value string `yaml:"value,omitempty"`
 	Grant `yaml:",inline"`
 }
@@ -175,103 +176,102 @@ func (d *Date) UnmarshalYAML(n *yaml.Node) error {
 // MarshalYAML implements yaml.Marshaler.
 func (d Date) MarshalYAML() (any, error) { return d.String(), nil }
 
-// ReadFile reads and checks an access file.
+// ReadFile reads and checks an access file. Unlike [Parse], it also refuses a field without a value, and
+// a second document.
 func ReadFile(name string) (*File, error) {
 	text, err := files.ReadText(name)
 	if err != nil {
 		return nil, fmt.Errorf("access file: %w", err)
 	}
-	f, err := Parse(text)
+	f, err := parseStrictly(text)
 	if err != nil {
 		return nil, fmt.Errorf("access file %s: %w", name, err)
 	}
 	return f, nil
 }
 
-// Parse reads and checks the text of an access file.
-func Parse(text []byte) (*File, error) {
+// schema refuses blank fields, because most would mean "no limit". The lists here grant nothing when they are empty.
+var schema = yamlfile.Schema{MayBeBlank: []string{tokensList, certificatesList, oidcList, usersList, "claims"}}
+
+// parseStrictly reads and checks a text that a person may have edited. Errors have its line.
+func parseStrictly(text []byte) (*File, error) {
 	f := new(File)
+	root, err := schema.Decode(text, f)
+	if err != nil {
+		return nil, err
+	}
+	return f, f.check(root)
+}
+
+// Parse reads and checks a text that a node has put in force. Nodes of 0.6.0 and earlier skip fields without a
+// value and further documents, so Parse does too: refusing their text would also refuse their revocations.
+// For a file that a person has edited, use [ReadFile].
+func Parse(text []byte) (*File, error) {
 	in := yaml.NewDecoder(bytes.NewReader(text))
 	in.KnownFields(true)
-	if err := in.Decode(f); err != nil && !errors.Is(err, io.EOF) {
-		return nil, readable(err, text)
+	var f *File
+	var err error
+	for f == nil && err == nil { // an empty document leaves nil
+		err = in.Decode(&f)
 	}
-	return f, f.check()
+	if errors.Is(err, io.EOF) {
+		return new(File), nil
+	}
+	if err == nil {
+		err = f.check(new(yaml.Node))
+	}
+	if err != nil {
+		_, withLine := parseStrictly(text)
+		return nil, cmp.Or(withLine, err)
+	}
+	return f, nil
 }
 
-// readable rewrites errors of the decoder, which name Go types or lack the line of a tab.
-func readable(err error, text []byte) error {
-	wrong, ok := errors.AsType[*yaml.TypeError](err)
-	if !ok {
-		number := 0
-		for line := range bytes.Lines(text) {
-			number++
-			if line[0] == '\t' {
-				return fmt.Errorf("line %d begins with a tab; YAML needs spaces there", number)
-			}
-		}
-		return err
-	}
-	known := []string{
-		"revision", "tokens", "certificates", "oidc", "name", "hash", "role", "kinds", "methods", "read_state", "expires", "revoked",
-		"issuer", "audience", "claim", "grants", "value", "keys", "claims", "ticket_key", "users",
-	}
-	lines := make([]string, len(wrong.Errors))
-	for i, text := range wrong.Errors {
-		lines[i] = text
-		if strings.HasSuffix(text, "cannot unmarshal !!map into string") {
-			lines[i] += `; text in braces needs quotes, as in "{sub}"`
-		}
-		at, rest, ok := strings.Cut(text, ": field ")
-		if !ok {
-			continue
-		}
-		field, _, _ := strings.Cut(rest, " ")
-		lines[i] = fmt.Sprintf("%s: unknown field %q here", at, field)
-		if near := actors.Nearest(field, known); near != "" && near != field {
-			lines[i] += fmt.Sprintf(". Did you mean %q?", near)
+// check returns the first mistake in an entry, with the entry's line in root.
+func (f *File) check(root *yaml.Node) error {
+	var first error
+	note := func(entry *yaml.Node, err error) {
+		if first == nil && err != nil {
+			first = fmt.Errorf("line %d: %w", entry.Line, err)
 		}
 	}
-	return errors.New(strings.Join(lines, "; "))
-}
-
-func (f *File) check() error {
 	names := make(map[string]bool)
 	for i := range f.Tokens {
-		t := &f.Tokens[i]
+		t, entry := &f.Tokens[i], yamlfile.Item(root, tokensList, i)
 		switch {
 		case t.Name == "":
-			return fmt.Errorf("token %d has no name", i+1)
+			note(entry, fmt.Errorf("token %d has no name", i+1))
 		case names[t.Name]:
-			return fmt.Errorf("there are two tokens %q; names are unique", t.Name)
+			note(entry, fmt.Errorf("there are two tokens %q; names are unique", t.Name))
 		case t.Hash == Hash{}:
-			return fmt.Errorf("token %q has no hash; create tokens with 'ringmaster access token'", t.Name)
+			note(entry, fmt.Errorf("token %q has no hash; create tokens with 'ringmaster access token'", t.Name))
+		case !t.Revoked:
+			note(entry, t.check())
 		}
 		names[t.Name] = true
-		if err := t.check(); err != nil && !t.Revoked {
-			return err
-		}
 	}
 	for i := range f.Certificates {
-		c := &f.Certificates[i]
+		c, entry := &f.Certificates[i], yamlfile.Item(root, certificatesList, i)
 		if c.Name == "" {
-			return fmt.Errorf("certificate %d has no name", i+1)
-		}
-		if err := c.check("certificate "+c.Name, false); err != nil && !c.Revoked {
-			return err
+			note(entry, fmt.Errorf("certificate %d has no name", i+1))
+		} else if !c.Revoked {
+			note(entry, c.check("certificate "+c.Name, false))
 		}
 	}
 	for i, u := range f.Users {
 		if u.Name == "" || !u.Revoked {
-			return fmt.Errorf("user %d needs a name and 'revoked: true'; to admit a user again, remove the entry", i+1)
+			note(yamlfile.Item(root, usersList, i),
+				fmt.Errorf("user %d needs a name and 'revoked: true'; to admit a user again, remove the entry", i+1))
 		}
 	}
 	for i := range f.OIDC {
-		if err := f.OIDC[i].check(); err != nil {
-			return err
+		c, entry := &f.OIDC[i], yamlfile.Item(root, oidcList, i)
+		note(entry, c.check())
+		for j := range c.Grants {
+			note(yamlfile.Item(entry, "grants", j), c.checkGrant(j))
 		}
 	}
-	return nil
+	return first
 }
 
 func (t *Token) check() error {
@@ -305,13 +305,16 @@ func (c *OIDCConfig) check() error {
 	case len(c.Grants) == 0:
 		return fmt.Errorf("oidc: the issuer %s has no grants, so its tokens would have no role", c.Issuer)
 	}
-	for i := range c.Grants {
-		if err := c.Grants[i].check("the grant for "+cmp.Or(c.Grants[i].Value, "all users")+" of "+c.Issuer, true); err != nil {
-			return err
-		}
-		if c.Grants[i].Value == "" && c.Grants[i].Keys == nil {
-			return fmt.Errorf("oidc: grant %d of %s has no value", i+1, c.Issuer)
-		}
+	return nil
+}
+
+func (c *OIDCConfig) checkGrant(i int) error {
+	g := &c.Grants[i]
+	if err := g.check("the grant for "+cmp.Or(g.Value, "all users")+" of "+c.Issuer, true); err != nil {
+		return err
+	}
+	if g.Value == "" && g.Keys == nil {
+		return fmt.Errorf("oidc: grant %d of %s has no value", i+1, c.Issuer)
 	}
 	return nil
 }

@@ -182,7 +182,7 @@ func (i *Identity) Allows(p Permission, kind, method string) bool {
 }
 
 func (i *Identity) allowsKind(p Permission, kind string) bool {
-	return i.Kinds == nil || (kind == "" && p&(Call|ReadState) == 0) || slices.Contains(i.Kinds, kind)
+	return i.Kinds == nil || (kind == "" && p&(Call|ReadState) == 0) || (kind != "" && slices.Contains(i.Kinds, kind))
 }
 
 func (i *Identity) allowsMethod(p Permission, method string) bool {

@@ -132,11 +132,34 @@ func (p *Policy) Reload() (changed bool, err error) {
 	defer p.mu.Unlock()
 	defer files.Lock(p.cfg.File)()
 	broken := p.store.unusable != nil
-	p.store.read()
+	p.read()
 	if p.store.unusable != nil && p.rules.Load() == nil {
 		return false, p.store.unusable
 	}
 	return p.apply() || (broken && p.store.unusable == nil), p.store.unusable
+}
+
+// read adds the edits in the file to the rules in force, unless the new text has a mistake that [Parse] skips.
+func (p *Policy) read() {
+	s := &p.store
+	current, seen := s.current, s.seen
+	s.read()
+	if s.current == current {
+		return
+	}
+	if _, err := parseStrictly(s.seen); err != nil {
+		s.current, s.seen = current, seen
+		s.unusable = fmt.Errorf("access file %s: %w", s.name, err)
+	}
+}
+
+// inheritedMistake returns a mistake in rules that an earlier release has put in force. They stay in force, so that an
+// upgrade neither stops a node nor locks clients out, and a correction on one node reaches all.
+func (p *Policy) inheritedMistake() error {
+	if _, err := parseStrictly(p.store.current.text); err != nil {
+		return fmt.Errorf("an earlier release accepted %s, and its rules are in force as if this part were missing: %w", p.cfg.File, err)
+	}
+	return nil
 }
 
 // apply stores the current version and puts it in force. It reports whether its text is new.
@@ -147,6 +170,8 @@ func (p *Policy) apply() (changed bool) {
 	problem := cmp.Or(s.unusable, s.unwritten, s.unsaved)
 	if s.unusable != nil {
 		problem = fmt.Errorf("the previous rules stay in force: %w", problem)
+	} else if problem == nil {
+		problem = p.inheritedMistake()
 	}
 	// The texts of failed writes differ in the names of temporary files.
 	if old := p.problem.Swap(&problem); problem != nil &&
@@ -206,7 +231,7 @@ func (p *Policy) Adopt(text []byte) (adopted bool, err error) {
 	defer p.mu.Unlock()
 	defer files.Lock(p.cfg.File)()
 	// The file may have an edit that the policy has not noticed yet.
-	p.store.read()
+	p.read()
 	if p.store.current.history != nil {
 		var merged *version
 		merged, err = p.store.current.merge(theirs)

@@ -242,7 +242,7 @@ func TestFileMistakes(t *testing.T) {
 		"tokens: [{name: a, hash: \"" + h + "\", role: caller, kinds: []}]":     "empty list",
 		"tokens: [{name: a, hash: \"" + h + "\", role: viewer, expires: soon}]": "line 1",
 		"toknes: []":             `Did you mean "tokens"?`,
-		"# tokens\n\ttokens: []": "line 2 begins with a tab",
+		"# tokens\n\ttokens: []": "line 2: the line is indented with a tab",
 		"oidc: [{issuer: login.example, audience: a, grants: [{value: a, role: viewer}]}]":                     "https://login.example",
 		"oidc: [{issuer: 'http://10.0.0.1', audience: a, grants: [{value: a, role: viewer}]}]":                 "must use https",
 		"oidc: [{issuer: 'https://a.example', grants: [{value: a, role: viewer}]}]":                            "no audience",

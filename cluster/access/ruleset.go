@@ -44,8 +44,13 @@ func newRuleSet(p *Policy, v *version, previous *ruleSet) *ruleSet {
 	for i := range f.Tokens {
 		t := &f.Tokens[i]
 		at := tokenIndex(t.Hash[:8])
-		r.tokens[at] = append(r.tokens[at], t)
-		if t.TicketKey != "" && r.ticketIssuers[t.TicketKey] == nil {
+		// If an entry was copied, the revocation of either copy counts.
+		if t.Revoked {
+			r.tokens[at] = slices.Insert(r.tokens[at], 0, t)
+		} else {
+			r.tokens[at] = append(r.tokens[at], t)
+		}
+		if t.TicketKey != "" && (t.Revoked || r.ticketIssuers[t.TicketKey] == nil) {
 			r.ticketIssuers[t.TicketKey] = t
 		}
 	}

@@ -196,7 +196,9 @@ func (s settings) file() *File {
 	f.OIDC, paths = listOf[OIDCConfig](s, oidcList)
 	for i, path := range paths {
 		grants, _ := listOf[OIDCGrant](s, path+grantsList)
-		f.OIDC[i].Grants = slices.DeleteFunc(grants, func(g OIDCGrant) bool { return g.check("", true) != nil })
+		f.OIDC[i].Grants = slices.DeleteFunc(grants, func(g OIDCGrant) bool {
+			return g.check("", true) != nil || (g.Value == "" && g.Keys == nil)
+		})
 	}
 	f.OIDC = slices.DeleteFunc(f.OIDC, func(c OIDCConfig) bool { return c.check() != nil })
 	return f

@@ -32,7 +32,13 @@ func FromFile(c *cobra.Command, file string, from SettingSources) error {
 			problems = append(problems, configfile.Problem{Line: s.Line, Key: s.Key, Text: problem})
 			continue
 		}
-		if f == nil || IsOnlyGiven(f) || from[s.Key] != "" || isEmpty(&s) {
+		if f == nil || IsOnlyGiven(f) || from[s.Key] != "" || (isEmpty(&s) && !liftsLimit(c, f, &s)) {
+			continue
+		}
+		if isEmpty(&s) {
+			problems = append(problems, configfile.Problem{
+				Line: s.Line, Key: s.Key, Text: s.Key + " has no value; give it one, or remove the setting for no limit",
+			})
 			continue
 		}
 		if err := setFromFile(f, &s, flags.Set); err != nil {
@@ -73,6 +79,12 @@ func readConfigFile(name string) ([]configfile.Setting, []configfile.Problem, er
 
 // isEmpty reports whether a setting has no value, and so leaves the default.
 func isEmpty(s *configfile.Setting) bool { return len(s.Values) == 0 || (!s.List && s.Values[0] == "") }
+
+// liftsLimit reports whether an empty setting would give a token all kinds, all methods or an endless life.
+func liftsLimit(c *cobra.Command, f *pflag.Flag, s *configfile.Setting) bool {
+	return strings.HasSuffix(c.CommandPath(), " access token") &&
+		(f.Name == "kind" || f.Name == "method" || (f.Name == "expires" && len(s.Values) == 0))
+}
 
 // setFromFile sets a flag to a setting of a file.
 func setFromFile(f *pflag.Flag, s *configfile.Setting, set func(name, value string) error) error {
