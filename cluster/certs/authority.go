@@ -53,6 +53,9 @@ const (
 // receive a new certificate.
 const clockSkew = time.Hour
 
+// caClockSkew replaces clockSkew for a CA, which no node can issue again by itself. It covers a clock that is set to the wrong time zone.
+const caClockSkew = 24 * time.Hour
+
 // Options describe a new CA.
 type Options struct {
 	// Name is the CA's subject. Default: "ringmaster CA" and the beginning of its hash.
@@ -409,6 +412,9 @@ func (a *Authority) issue(template *x509.Certificate, public crypto.PublicKey) (
 
 func sign(template, parent *x509.Certificate, public crypto.PublicKey, key crypto.Signer) (*x509.Certificate, error) {
 	template.NotBefore = time.Now().Add(-clockSkew)
+	if template.IsCA {
+		template.NotBefore = time.Now().Add(-caClockSkew)
+	}
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, err

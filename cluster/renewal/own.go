@@ -13,18 +13,24 @@ func due(leaf *x509.Certificate) bool {
 }
 
 // Own renews the certificate of a node that has the CA's key in its directory, if two thirds of
-// its lifetime have passed. It leaves a certificate of another CA to its issuer.
+// its lifetime have passed, or if it is not valid yet. It leaves a certificate of another CA to its issuer.
 func Own(dir string, leaf *x509.Certificate) (changed bool, err error) {
-	if !due(leaf) {
+	// The node has issued such a certificate while its clock was ahead. Nobody accepts it.
+	early := time.Now().Before(leaf.NotBefore)
+	if !due(leaf) && !early {
 		return false, nil
 	}
 	authority, err := certs.Open(dir)
 	if err != nil {
 		return false, err
 	}
-	// No certificate outlives its CA.
-	if ca := authority.Certificate(); leaf.CheckSignatureFrom(ca) != nil || !leaf.NotAfter.Before(ca.NotAfter) {
+	switch ca := authority.Certificate(); {
+	case leaf.CheckSignatureFrom(ca) != nil:
 		return false, nil
+	case early && time.Now().Before(ca.NotBefore):
+		return false, nil // the clock may be far behind, and other nodes would find a new certificate expired
+	case !early && !leaf.NotAfter.Before(ca.NotAfter):
+		return false, nil // no certificate outlives its CA
 	}
 	pair, err := authority.Renew(leaf, 0)
 	if err != nil {

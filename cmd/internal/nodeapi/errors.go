@@ -98,6 +98,8 @@ func (r *Remote) secretAdvice(err error) string {
 		return ""
 	}
 	_, otherHost := errors.AsType[x509.HostnameError](err)
+	_, unverified := errors.AsType[*tls.CertificateVerificationError](err)
+	invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
 	switch rejection := secret.Rejection(err); {
 	case errors.Is(rejection, certdir.ErrOutdated):
 		return fmt.Sprintf("%s: %v; print a current one on a node with '%s'", secret.Source, rejection, certdir.PrintSecret)
@@ -107,6 +109,13 @@ func (r *Remote) secretAdvice(err error) string {
 		return "the node's certificate is not valid for this address; use one that it has, or add this one to the node's --cert-hosts"
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return "the node uses no TLS, so run the command without the cluster secret in " + secret.Source
+	case invalid.Cert != nil && invalid.Reason == x509.Expired:
+		return "the certificate of the node or its CA is not valid at this time; compare the clocks of this machine and the node"
+	case unverified:
+		return "the node's certificate was not issued by the CA in " + secret.Source + "; correct the secret or --addr"
+	case isRejection(err):
+		return "the node rejected the certificate that this command has just created from " + secret.Source +
+			"; compare the clocks of this machine and the node, and see the node's log"
 	}
 	return ""
 }
@@ -127,10 +136,16 @@ func (r *Remote) certificateAdvice(err error) string {
 		return "the node's certificate was not issued by a CA in " +
 			filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
 	}
-	if _, ok := errors.AsType[tls.AlertError](err); ok || strings.Contains(err.Error(), "remote error: tls:") {
+	if isRejection(err) {
 		return "the node rejected the client certificate in --certs-dir; the node's log has the reason"
 	}
 	return ""
+}
+
+// isRejection reports whether the node has ended the TLS handshake.
+func isRejection(err error) bool {
+	_, ok := errors.AsType[tls.AlertError](err)
+	return ok || strings.Contains(err.Error(), "remote error: tls:")
 }
 
 // connected reports whether a connection was made, but broke or did not speak HTTP.
