@@ -201,10 +201,14 @@ func testRestoreWithDeclaredSchedules(t *testing.T) {
 		t.Errorf("restore after a run: got %v, want the advice", err)
 	}
 	waiting := start(digestEvery(digestPeriod, "copy"), true)
+	waitFor(t, "the alert", func() bool { return reportsAlert(t, waiting.Node("n1"), "awaiting_restore") })
 	if err := restore(waiting, path); err != nil {
 		t.Fatal(err)
 	}
 	awaitRuns(t, waiting, "original", "copy")
+	if reportsAlert(t, waiting.Node("n1"), "awaiting_restore") || reportsAlert(t, original.Node("n1"), "awaiting_restore") {
+		t.Error("a cluster that waits for no restore has the alert")
+	}
 
 	daily := func() *Local {
 		l := start(digestEvery(24*time.Hour, "daily"), false)

@@ -68,7 +68,7 @@ func (p *parts) startEngine(o *opening) error {
 	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.logger)
 	p.status = status.New(status.Config{
 		Log: p.logQueue, AuditLog: p.audit,
-		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
+		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter, AwaitRestore: p.cfg.AwaitRestore,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,

@@ -145,6 +145,9 @@ const (
 	AlertWritesSetAside = "writes_set_aside"
 )
 
+// AlertAwaitingRestore is the name of the alert of a node that was started with --await-restore, until a restore begins.
+const AlertAwaitingRestore = "awaiting_restore"
+
 // Backlog counts the work and the actors that need an operator.
 type Backlog struct {
 	// Failing work has failed eight times, or waits for another program. FailingKinds are the

@@ -78,6 +78,19 @@ func leftoverAlerts(kinds []string) []apitypes.Alert {
 	return alerts
 }
 
+// restoreAlerts reports a node that waits for a restore. It serves calls, so nothing else shows a forgotten flag.
+// The message names no node, so that a cluster's status has it once.
+func (r *Reader) restoreAlerts(table *messages.Table) []apitypes.Alert {
+	if !r.cfg.AwaitRestore || table.GetEpoch() == 0 || table.GetRestoredBackup() != "" {
+		return nil
+	}
+	return []apitypes.Alert{{
+		Name:    apitypes.AlertAwaitingRestore,
+		Message: "nodes that were started with --await-restore wait for a restore: they run no declared schedule, and let no client join",
+		Fix:     "run 'ringmaster restore LOCATION', or restart the nodes without --await-restore",
+	}}
+}
+
 // joinTimeout is how long a new node may take to link with the members.
 const joinTimeout = 10 * time.Second
 

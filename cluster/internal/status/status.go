@@ -40,7 +40,8 @@ type Config struct {
 
 	Self    *messages.Member
 	Started time.Time
-	// Rebalance and ReplaceAfter are the node's settings.
+	// Rebalance, ReplaceAfter and AwaitRestore are the node's settings.
+	AwaitRestore bool
 	Rebalance    string
 	ReplaceAfter time.Duration
 
@@ -198,6 +199,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Contended = contendedActors(s)
 	status.Transactions = transactionCounts(s)
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
+	status.Alerts = append(status.Alerts, r.restoreAlerts(table)...)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	status.Alerts = append(status.Alerts, r.cfg.ActivityAlerts()...)
 	status.Alerts = append(status.Alerts, logAlerts(status.Name, "log", r.cfg.Log)...)

@@ -365,5 +365,8 @@ func (d *doctor) checkOpenStates(context.Context) Finding {
 	for _, s := range d.Status.OpenStates {
 		findings = append(findings, warning("if it is complete, end it: "+strings.Join(s.EndedBy, " or "), "%s", s.Text))
 	}
+	if slices.ContainsFunc(d.Status.Alerts, func(a apitypes.Alert) bool { return a.Name == apitypes.AlertAwaitingRestore }) {
+		return worstOr(findings, passed("no drain or plan is pending")) // checkAlerts reports the restore
+	}
 	return worstOr(findings, passed("no drain, plan or restore is pending"))
 }
