@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"syscall"
 
@@ -62,12 +63,21 @@ func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 	if code == exit.Usage {
 		message += a.sources.Origins(message)
 	}
+	if errorIDOf(err, code) == apitypes.ErrorIDUnauthenticated && ran != nil && lacksToken(ran) {
+		message += "\nno token was sent; " + nodeapi.TokenAdvice
+	}
 	message = a.Pasteable(certdir.HideSecrets(message))
 	fmt.Fprintf(a.Err, "%s %s\n", a.PaintErr(term.Red, "error "+errorIDOf(err, code)+":"), message)
 	if code == exit.Usage && !a.started && ran != nil {
 		fmt.Fprintf(a.Err, "\nRun '%s --help' for flags and examples.\n", ran.CommandPath())
 	}
 	return code
+}
+
+// lacksToken reports whether a command takes a token, and has none.
+func lacksToken(c *cobra.Command) bool {
+	file, err := c.Flags().GetString("token-file")
+	return err == nil && file == "" && strings.TrimSpace(os.Getenv(nodeapi.TokenVariable)) == ""
 }
 
 // storageErrorIDs maps the kinds of storage.Error to error IDs.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -59,6 +60,9 @@ addresses, all nodes must succeed.`,
 	c.Flags().Var(cli.AddressesFlag(&p.addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
 	c.Flags().DurationVar(&p.timeout, "timeout", probeTimeout, "time limit of one attempt")
 	c.Flags().DurationVar(&p.wait, "wait", 0, "how long to repeat a failing probe")
+	for _, name := range []string{certdir.SecretFlag, "certs-dir", "token-file"} {
+		c.Flags().String(name, "", "ignored, so that a script can give all commands the same flags")
+	}
 	return c
 }
 

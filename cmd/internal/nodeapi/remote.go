@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"net/http"
@@ -30,13 +31,16 @@ type Remote struct {
 	Timeout   time.Duration
 }
 
-// tokenVariable is the environment variable for a token. A token must not be on a command line, which other users can read.
-const tokenVariable = "RINGMASTER_TOKEN"
+// TokenVariable is the environment variable for a token. A token must not be on a command line, which other users can read.
+const TokenVariable = "RINGMASTER_TOKEN"
+
+// TokenAdvice says how a command gets a token.
+const TokenAdvice = "pass one with --token-file FILE, or in the variable " + TokenVariable
 
 // Token returns the bearer token; "" if there is none.
 func (r *Remote) Token() (string, error) {
-	text := os.Getenv(tokenVariable)
-	from := tokenVariable
+	text := os.Getenv(TokenVariable)
+	from := TokenVariable
 	if r.TokenFile != "" {
 		file, err := certdir.ReadCredential(r.TokenFile)
 		if err != nil {
@@ -93,6 +97,8 @@ func readCertificates(path string, hasToken bool) (*tls.Config, error) {
 		}
 	case dir.HasKey():
 		return dir.AdminTLS()
+	case dir.HasCA():
+		return nil, fmt.Errorf("%w\nwith a token, ca.crt is enough; %s", certdir.LoadError(err, certs.ClientOwner), TokenAdvice)
 	}
 	return c, certdir.LoadError(err, certs.ClientOwner)
 }
