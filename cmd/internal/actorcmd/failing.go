@@ -40,7 +40,10 @@ Also lists the work that is held because it crashes nodes.`,
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodGet,
 					apitypes.FailingPath+"?"+query.Encode(), v.Headers(0))
-				return showFailing(&list, false), err
+				if err == nil && list.Total == 0 && failingError(&list) == nil {
+					err = checkFilter(ctx, c, query.Get("kind"), "")
+				}
+				return showFailing(&list, false, args), err
 			})
 		},
 		ValidArgsFunction: env.CompleteKinds,
@@ -72,6 +75,14 @@ func actorQuery(args []string) url.Values {
 	return query
 }
 
+// selectionText names the argument of actorQuery. A kind may be named like a command, such as list.
+func selectionText(arg string) string {
+	if strings.Contains(arg, "/") {
+		return "the actor " + valueCell(arg)
+	}
+	return "the kind " + valueCell(arg)
+}
+
 func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Command {
 	var v cli.View
 	var all, yes bool
@@ -92,7 +103,10 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodPost,
 					apitypes.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
-				return showFailing(&list, true), err
+				if err == nil && list.Total+list.Succeeded+list.Discarded+list.Pending == 0 && failingError(&list) == nil {
+					err = checkFilter(ctx, c, query.Get("kind"), "")
+				}
+				return showFailing(&list, true, nil), err
 			})
 		},
 	}
@@ -105,8 +119,8 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 	return c
 }
 
-// showFailing shows a list, and the results of a retry or discard if it acted.
-func showFailing(list *apitypes.FailingView, acted bool) *cli.Result {
+// showFailing shows a list, and the results of a retry or discard if it acted. selected has the kind or actor of a list, if any.
+func showFailing(list *apitypes.FailingView, acted bool, selected []string) *cli.Result {
 	var ids []string
 	var rows [][]string
 	for i := range list.Work {
@@ -128,9 +142,13 @@ func showFailing(list *apitypes.FailingView, acted bool) *cli.Result {
 		if len(rows) > 0 {
 			p.Table([]string{"ID", "TYPE", "NAME OR SENDER", "ACTOR", "METHOD", "ATTEMPTS", "AGE", "ERROR"}, rows)
 		}
-		if more := list.Total - uint64(len(rows)); more > 0 {
+		switch more := list.Total - uint64(len(rows)); {
+		case more > 0:
 			p.Linef("and %d more", more)
-		} else if !acted && len(rows)+len(list.Unanswered) == 0 {
+		case acted || len(rows)+len(list.Unanswered) > 0:
+		case len(selected) > 0:
+			p.Linef("%s has no failing work; for all kinds, run 'ringmaster failing'", selectionText(selected[0]))
+		default:
 			p.Linef("no failing timers, sends or tasks")
 		}
 	}}

@@ -33,7 +33,7 @@ actors.Index. 'ringmaster actors KIND --where' uses those that are ready.`,
 				if err != nil {
 					return nil, err
 				}
-				return showIndexes(list), nil
+				return showIndexes(list, args), nil
 			})
 		},
 		ValidArgsFunction: env.CompleteKinds,
@@ -50,7 +50,7 @@ func valueCell(value string) string {
 	return value
 }
 
-func showIndexes(list apitypes.IndexesView) *cli.Result {
+func showIndexes(list apitypes.IndexesView, selected []string) *cli.Result {
 	var names []string
 	var rows [][]string
 	for _, x := range list.Indexes {
@@ -58,10 +58,13 @@ func showIndexes(list apitypes.IndexesView) *cli.Result {
 		rows = append(rows, []string{x.Kind, x.Name, x.State, fmt.Sprintf("%d/%d", x.ReadyPartitions, x.Partitions), x.Detail})
 	}
 	return &cli.Result{Value: list, Names: func() []string { return names }, Text: func(p *term.Page) {
-		if len(rows) == 0 {
+		switch {
+		case len(rows) > 0:
+			p.Table([]string{"KIND", "FIELDS", "STATE", "PARTITIONS", "DETAIL"}, rows)
+		case len(selected) > 0:
+			p.Linef("%s has no indexes; a behavior declares one with actors.Index", selectionText(selected[0]))
+		default:
 			p.Linef("no indexes; a behavior declares one with actors.Index")
-			return
 		}
-		p.Table([]string{"KIND", "FIELDS", "STATE", "PARTITIONS", "DETAIL"}, rows)
 	}}
 }

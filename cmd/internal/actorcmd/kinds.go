@@ -9,9 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -76,11 +74,7 @@ func findKind(k *apitypes.KindsView, name string) (*apitypes.KindView, error) {
 	if i := slices.Index(names, name); i >= 0 {
 		return &k.Kinds[i], nil
 	}
-	text := fmt.Sprintf("no kind %q; the kinds are %s", name, strings.Join(names, ", "))
-	if near := actors.Nearest(name, names); near != "" {
-		text += fmt.Sprintf(". Did you mean %q?", near)
-	}
-	return nil, exit.Errorf(exit.NotFound, "%s", text)
+	return nil, cli.UnknownName("kind", name, names)
 }
 
 func kindsText(p *term.Page, kinds []apitypes.KindView) {

@@ -41,7 +41,10 @@ its context ended. Exits with 4 if a node does not answer.`,
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				list, err := nodeapi.Ask[apitypes.TasksView](ctx, c, http.MethodGet, apitypes.TasksPath+"?"+query.Encode(), nil)
-				return showTasks(&list, len(query) > 1), err
+				if err == nil && list.Total == 0 && len(list.Unanswered) == 0 {
+					err = checkFilter(ctx, c, query.Get("kind"), query.Get("name"))
+				}
+				return showTasks(&list, args, len(query) > 1), err
 			})
 		},
 		ValidArgsFunction: env.CompleteKinds,
@@ -58,7 +61,7 @@ its context ended. Exits with 4 if a node does not answer.`,
 	return c
 }
 
-func showTasks(list *apitypes.TasksView, filtered bool) *cli.Result {
+func showTasks(list *apitypes.TasksView, selected []string, filtered bool) *cli.Result {
 	result := &cli.Result{Value: list}
 	if len(list.Unanswered) > 0 {
 		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s",
@@ -71,6 +74,8 @@ func showTasks(list *apitypes.TasksView, filtered bool) *cli.Result {
 			taskCountsText(p, list.Counts)
 			tasksText(p, list, true)
 		case result.Err != nil:
+		case len(selected) > 0:
+			p.Linef("%s has no matching tasks", selectionText(selected[0]))
 		case filtered:
 			p.Linef("no tasks match")
 		default:

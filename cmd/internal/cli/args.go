@@ -2,10 +2,13 @@ package cli
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -30,6 +33,19 @@ func KnownCommand(c *cobra.Command, args []string) error {
 		return fmt.Errorf("unknown command %q. Did you mean %q?", args[0], near)
 	}
 	return fmt.Errorf("unknown command %q", args[0])
+}
+
+// UnknownName is the error of a name that is not among the known ones. what is a noun such as "kind".
+func UnknownName(what, name string, known []string) error {
+	known = slices.Compact(slices.Sorted(slices.Values(known)))
+	text := fmt.Sprintf("no %s %q", what, name)
+	if len(known) > 0 {
+		text += fmt.Sprintf("; the %ss are %s", what, strings.Join(known, ", "))
+	}
+	if near := actors.Nearest(name, known); near != "" {
+		text += fmt.Sprintf(". Did you mean %q?", near)
+	}
+	return exit.Errorf(exit.NotFound, "%s", text)
 }
 
 // Between checks the number of arguments; what describes them.

@@ -5,16 +5,19 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // eventsConfig holds the flags of events.
@@ -100,6 +103,9 @@ func showEvents(ctx context.Context, env *cli.Env, e *eventsConfig) error {
 	if err != nil {
 		return err
 	}
+	if err := e.checkNames(ctx, c, past.Events); err != nil {
+		return err
+	}
 	w := &watcher{env: env, out: e.out, read: ringLine}
 	if !e.follow && (e.out.Format == "json" || e.out.Format == "yaml") {
 		return env.Print(&e.out, past, nil, nil)
@@ -123,6 +129,47 @@ func showEvents(ctx context.Context, env *cli.Env, e *eventsConfig) error {
 	stream.Query.Del("since") // the limits apply only to past events
 	stream.Query.Del("until")
 	return stream.Run(ctx)
+}
+
+// eventTypes are the types of the events that the ring owner emits.
+var eventTypes = []string{
+	ringowner.MemberJoined, ringowner.MemberRemoved, ringowner.MemberStanding, ringowner.PartitionMoves, ringowner.PartitionThere,
+	ringowner.PartitionStays, ringowner.MasterPreferred, ringowner.PlanApproved, ringowner.PlanEnded, ringowner.LevelRaised,
+	ringowner.UpgradeFinalized, ringowner.GroupsSplit, protocol.DeployEvent, "work-paused", "work-resumed",
+}
+
+// checkNames returns an error for a type, node or partition that does not exist, so that a misspelled one hides no events.
+// Names in the events that were found exist, even if this program or the cluster no longer knows them.
+func (e *eventsConfig) checkNames(ctx context.Context, c *nodeapi.Client, found []apitypes.RingEventView) error {
+	for _, asked := range e.types {
+		selects := func(is string) bool { return is == asked || strings.HasPrefix(is, asked+"-") }
+		if !slices.ContainsFunc(eventTypes, selects) &&
+			!slices.ContainsFunc(found, func(v apitypes.RingEventView) bool { return selects(v.Type) }) {
+			return cli.UnknownName("type", asked, eventTypes)
+		}
+	}
+	if len(found) > 0 || (e.node == "" && e.partition < 0) {
+		return nil
+	}
+	status, err := nodeapi.Get[apitypes.Status](ctx, c, "/v1/status")
+	if err != nil {
+		return err
+	}
+	if e.partition > status.PartitionCount {
+		return exit.Errorf(exit.NotFound, "no partition %d; valid numbers are 0 to %d", e.partition, status.PartitionCount)
+	}
+	var nodes []string
+	for i := range status.Members {
+		nodes = append(nodes, status.Members[i].Name)
+	}
+	for _, f := range status.Former {
+		nodes = append(nodes, f.Name)
+	}
+	// With --follow, the node may be about to join.
+	if e.node != "" && !e.follow && !slices.Contains(nodes, e.node) {
+		return cli.UnknownName("node", e.node, nodes)
+	}
+	return nil
 }
 
 // past reads the stored events and keeps the newest.

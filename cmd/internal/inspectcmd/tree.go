@@ -11,9 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -83,11 +81,7 @@ func showTree(first *apitypes.Status, views map[string]*apitypes.Status, only st
 		root.Children = append(root.Children, nodeTree(m, views[m.NodeID]))
 	}
 	if only != "" && len(root.Children) == 0 {
-		hint := ""
-		if near := actors.Nearest(only, names); near != "" {
-			hint = fmt.Sprintf(". Did you mean %q?", near)
-		}
-		return nil, exit.Errorf(exit.NotFound, "no node %q; the nodes are %s%s", only, strings.Join(names, ", "), hint)
+		return nil, cli.UnknownName("node", only, names)
 	}
 	text := func(p *term.Page) {
 		p.Linef("%s", root.line(p))
