@@ -247,7 +247,8 @@ type Config struct {
 	// characters of ._+-/:@. Default: the program's tag or commit, or a checksum of its file.
 	Release string
 	// Logger is the logger for the node's events. If it blocks, the node queues 4 MiB of lines, and drops further ones.
-	// Default: slog.Default.
+	// Its handler gets each value with its type. A turn that logs a value with methods or private fields behind a reference waits
+	// for the handler, because the node can't copy that value safely. Default: slog.Default.
 	Logger *slog.Logger
 	// AllowChaos lets every client inject faults into this node's links, disk and clock; see
 	// InjectedFaults. For clusters without valuable data. Default off.

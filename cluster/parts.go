@@ -54,8 +54,7 @@ type parts struct {
 	trust   *trust.TLS
 	memory  *memory.Governor
 
-	logQueue          *logqueue.Queue
-	stopCatchingPipes func()
+	logQueue *logqueue.Queue
 
 	record  *record.Writer // nil outside chaos runs
 	store   nodeStore
@@ -128,9 +127,8 @@ func newParts(cfg Config) *parts {
 	cfg.sizeParts(&plan)
 	logger, logQueue := logqueue.Protect(cfg.Logger)
 	return &parts{
-		logQueue: logQueue, stopCatchingPipes: logqueue.CatchBrokenPipes(),
-		memory: &memory.Governor{Plan: plan},
-		cfg:    cfg, logger: logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
+		logQueue: logQueue, memory: &memory.Governor{Plan: plan},
+		cfg: cfg, logger: logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
 		faults: faults.New(faults.Config{Allow: cfg.AllowChaos, ClockOffset: cfg.DebugClockOffset, ClockDrift: cfg.DebugClockDrift}),
 		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS},
 	}

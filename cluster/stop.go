@@ -96,7 +96,7 @@ func (n *Node) stop(ctx context.Context, others bool) error {
 	n.stopped.do(func() {
 		n.stopErr = errors.Join(n.drainErr, n.leave(ctx, others), n.close(false))
 		n.logger.Info("node stopped")
-		n.closeLog()
+		n.logQueue.Flush()
 	})
 	return n.stopErr
 }
@@ -111,7 +111,7 @@ func (n *Node) Kill() error {
 			_ = n.store.Kill() // as if the process had died
 		}
 		n.stopErr = n.close(true)
-		n.closeLog()
+		n.logQueue.Flush()
 	})
 	return n.stopErr
 }
@@ -203,12 +203,6 @@ func (p *parts) close(killed bool) error {
 		p.trust.Policy.Close()
 	}
 	return errors.Join(append(errs, p.audit.Close())...)
-}
-
-// closeLog gives the last lines some time to reach the log.
-func (p *parts) closeLog() {
-	p.logQueue.Flush()
-	p.stopCatchingPipes()
 }
 
 // writeRowsTimeout limits writeRows. The log has everything, so a stop need not wait for a slow disk.

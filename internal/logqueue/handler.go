@@ -1,6 +1,7 @@
 package logqueue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -20,11 +21,13 @@ func ReportTo(h slog.Handler) func(dropped uint64) error {
 }
 
 // Protect returns a logger whose lines pass through a queue, and that queue. It adds none to a logger that has one.
+// The logger's handler gets each value with its type, and a line to a broken pipe does not end the process.
 func Protect(logger *slog.Logger) (*slog.Logger, *Queue) {
 	if h, ok := logger.Handler().(handler); ok {
 		return logger, h.queue
 	}
 	q := New(ReportTo(logger.Handler()))
+	q.catchesPipes = true
 	return slog.New(handler{Handler: logger.Handler(), queue: q}), q
 }
 
@@ -36,6 +39,8 @@ func (w *Writer) Handler(h slog.Handler) slog.Handler {
 // handler queues the records of a handler that may block.
 type handler struct {
 	slog.Handler
+	// incomplete is Handler without the attributes that have no copy; nil if all have one. Handler may read those at each line.
+	incomplete    slog.Handler
 	queue         *Queue
 	writesToQueue bool
 }
@@ -46,26 +51,44 @@ func (h handler) Handle(ctx context.Context, r slog.Record) error {
 		return h.Handler.Handle(ctx, r)
 	}
 	own := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
-	size := recordBytes + len(r.Message)
+	s := snapshot{size: recordBytes + len(r.Message), incomplete: h.incomplete != nil}
 	for a := range r.Attrs {
-		own.AddAttrs(snapshot(a, &size))
+		own.AddAttrs(s.attr(a))
 	}
-	h.queue.Add(size, func() (err error) {
+	later := writing(ctx, cmp.Or(h.incomplete, h.Handler), own)
+	if s.incomplete {
+		h.queue.lend(s.size, writing(ctx, h.Handler, r), later)
+	} else {
+		h.queue.Add(s.size, later)
+	}
+	return nil
+}
+
+// writing returns the function that passes a record to a handler.
+func writing(ctx context.Context, h slog.Handler, r slog.Record) func() error {
+	return func() (err error) {
 		defer func() { // the turn that logged the line can't recover here
 			if cause := recover(); cause != nil {
 				err = fmt.Errorf("the log's handler panicked: %v", cause)
 			}
 		}()
-		return h.Handler.Handle(ctx, own)
-	})
-	return nil
+		return h.Handle(ctx, r)
+	}
 }
 
 // WithAttrs implements slog.Handler.
 func (h handler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	if !h.writesToQueue {
-		attrs = snapshots(attrs, new(int))
+	if h.writesToQueue {
+		h.Handler = h.Handler.WithAttrs(attrs)
+		return h
 	}
+	s := snapshot{incomplete: h.incomplete != nil}
+	own := s.attrs(attrs)
+	if !s.incomplete {
+		h.Handler = h.Handler.WithAttrs(own)
+		return h
+	}
+	h.incomplete = cmp.Or(h.incomplete, h.Handler).WithAttrs(own)
 	h.Handler = h.Handler.WithAttrs(attrs)
 	return h
 }
@@ -73,5 +96,8 @@ func (h handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 // WithGroup implements slog.Handler.
 func (h handler) WithGroup(name string) slog.Handler {
 	h.Handler = h.Handler.WithGroup(name)
+	if h.incomplete != nil {
+		h.incomplete = h.incomplete.WithGroup(name)
+	}
 	return h
 }

@@ -2,10 +2,12 @@
 //
 // Another goroutine writes each line. Its author waits for that, so a healthy log is complete when the process crashes. But
 // all authors together have only a small allowance of time. Beyond it, lines wait in memory, and then are dropped and counted.
+// The exception is a line with a value that can't be copied: its author waits for as long as the log's handler has that value.
 package logqueue
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,6 +16,8 @@ const (
 	bytesMax, lineBytes = 4 << 20, 192
 	// Authors wait for at most waitMax in a row, which is less than a tick, and for one part in waitShare of all time.
 	waitMax, waitShare = 50 * time.Millisecond, 20
+	// behindAfter is the age of the oldest line from which a log gets no values that can't be copied.
+	behindAfter = time.Second
 	// flushMax limits a flush.
 	flushMax = 2 * time.Second
 	// reportInterval is the time between the reports of a log that never catches up.
@@ -26,6 +30,8 @@ type Queue struct {
 	report func(dropped uint64) error
 	// reportedAt belongs to the goroutine that writes.
 	reportedAt time.Time
+	// catchesPipes means that SIGPIPE is caught while lines are written, and only then, because the process is another program's.
+	catchesPipes bool
 
 	mu sync.Mutex
 	// The first of lines is being written, since progress.
@@ -40,6 +46,7 @@ type Queue struct {
 type line struct {
 	write func() error
 	bytes int
+	added time.Time
 	done  chan struct{}
 }
 
@@ -48,9 +55,9 @@ func New(report func(dropped uint64) error) *Queue { return &Queue{report: repor
 
 // Add queues the function that writes a line of some size. If that fails, the line counts as dropped.
 func (q *Queue) Add(size int, write func() error) {
-	l := line{write: write, bytes: size + lineBytes, done: make(chan struct{})}
 	began := time.Now()
-	allowance := q.push(l, began)
+	l := line{write: write, bytes: size + lineBytes, added: began, done: make(chan struct{})}
+	allowance, _ := q.push(l)
 	if allowance <= 0 {
 		return
 	}
@@ -61,8 +68,28 @@ func (q *Queue) Add(size int, write func() error) {
 	q.rested = began.Add(min(debt, 2*waitShare*waitMax))
 }
 
-// push returns how long the line's author may wait.
-func (q *Queue) push(l line, now time.Time) time.Duration {
+// lend is Add for a function that reads its author's memory, and so must not run after lend has returned. If the log is behind, the
+// queue calls later instead.
+func (q *Queue) lend(size int, write, later func() error) {
+	var lent atomic.Pointer[func() error]
+	lent.Store(&write)
+	l := line{bytes: size + lineBytes, added: time.Now(), done: make(chan struct{}), write: func() error {
+		if write := lent.Swap(nil); write != nil {
+			return (*write)()
+		}
+		return later()
+	}}
+	if _, behind := q.push(l); behind < behindAfter {
+		l.await(behindAfter - behind)
+	}
+	if lent.Swap(nil) == nil {
+		<-l.done
+	}
+}
+
+// push returns how long the line's author may wait, and how far the log is behind.
+func (q *Queue) push(l line) (allowance, behind time.Duration) {
+	now := l.added
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
@@ -71,11 +98,11 @@ func (q *Queue) push(l line, now time.Time) time.Duration {
 		go q.run(l)
 	case q.bytes+l.bytes > bytesMax:
 		q.dropped++
-		return 0
+		return 0, behindAfter
 	}
 	q.lines = append(q.lines, l)
 	q.bytes += l.bytes
-	return waitMax - max(q.rested.Sub(now)/waitShare, now.Sub(q.progress))
+	return waitMax - max(q.rested.Sub(now)/waitShare, now.Sub(q.progress)), now.Sub(q.lines[0].added)
 }
 
 func (l line) await(limit time.Duration) {
@@ -88,6 +115,9 @@ func (l line) await(limit time.Duration) {
 }
 
 func (q *Queue) run(l line) {
+	if q.catchesPipes {
+		defer CatchBrokenPipes()()
+	}
 	for more := true; more; {
 		err := l.write()
 		if err == nil {

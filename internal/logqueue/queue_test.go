@@ -35,11 +35,18 @@ func stalled() (c *collector, resume func()) {
 	}
 }
 
+// protect is Protect for virtual time, in which a test can't catch signals.
+func protect(logger *slog.Logger) (*slog.Logger, *Queue) {
+	logger, q := Protect(logger)
+	q.catchesPipes = false
+	return logger, q
+}
+
 func TestStalledLogDropsAndReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lines = 100
 		c, resume := stalled()
-		logger, q := Protect(slog.New(slog.NewTextHandler(c, nil)))
+		logger, q := protect(slog.New(slog.NewTextHandler(c, nil)))
 		if _, again := Protect(logger.With("a", 1)); again != q {
 			t.Error("the logger got a second queue")
 		}
@@ -90,7 +97,7 @@ func TestSlowLogTakesLittleTimeAndKeepsOrder(t *testing.T) {
 func TestFailedLinesAreReportedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &collector{before: func() error { return io.ErrClosedPipe }}
-		logger, q := Protect(slog.New(slog.NewTextHandler(c, nil)))
+		logger, q := protect(slog.New(slog.NewTextHandler(c, nil)))
 		logger.Info("lost")
 		c.before = func() error { panic("a bug") }
 		logger.Info("lost")
@@ -111,7 +118,7 @@ func TestQueuedLinesKeepTheirValues(t *testing.T) {
 			return slog.NewMultiHandler(slog.NewTextHandler(w, nil), slog.NewJSONHandler(w, nil))
 		}
 		c, resume := stalled()
-		queued, _ := Protect(slog.New(both(c)))
+		queued, _ := protect(slog.New(both(c)))
 		var want bytes.Buffer
 		state := wrapperspb.String("old")
 		seats := map[string]int{"a": 1}

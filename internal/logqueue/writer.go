@@ -47,6 +47,9 @@ func CatchBrokenPipes() (stop func()) {
 	if sched.VirtualNetwork() != nil {
 		return func() {} // a signal to a channel in virtual time would end the process
 	}
+	if signal.Ignored(syscall.SIGPIPE) {
+		return func() {} // Notify would end that for good
+	}
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGPIPE)
 	return func() { signal.Stop(caught) }
