@@ -5,24 +5,12 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
-	"net/http/pprof"
 	"time"
 
 	"golang.org/x/net/netutil"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
-
-// profiles returns the handler of Go profiles: 'go tool pprof
-// http://ADDRESS/debug/pprof/profile'.
-func profiles() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	return api.SameOriginOnly(mux)
-}
 
 // debugConnectionsMax keeps the debug listener from taking the node's descriptors. Further connections wait.
 const debugConnectionsMax = 16

@@ -4,8 +4,11 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/google/pprof/profile"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
@@ -50,6 +53,33 @@ func TestServeProfiles(t *testing.T) {
 		_ = refused.Body.Close()
 		if refused.StatusCode != http.StatusForbidden {
 			t.Errorf("a page of %s: status %d", name, refused.StatusCode)
+		}
+	}
+}
+
+func TestProfilesHaveTheUsualPaths(t *testing.T) {
+	const parses = "a profile"
+	for path, want := range map[string]struct {
+		status int
+		body   string
+	}{
+		"":                     {http.StatusOK, `href="heap?debug=1"`},
+		"heap?gc=1":            {http.StatusOK, parses},
+		"allocs?seconds=0.01":  {http.StatusOK, parses},
+		"profile?seconds=0.01": {http.StatusOK, parses},
+		"trace?seconds=0.01":   {http.StatusOK, " trace"},
+		"goroutine?debug=2":    {http.StatusOK, "[running"},
+		"profile?seconds=x":    {http.StatusBadRequest, "positive number"},
+		"cmdline":              {http.StatusNotFound, "no such profile"},
+	} {
+		w := httptest.NewRecorder()
+		profiles().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/debug/pprof/"+path, nil))
+		body := w.Body.String()
+		if _, err := profile.ParseData(w.Body.Bytes()); err == nil && w.Header().Get("Content-Type") == binaryProfile {
+			body = parses
+		}
+		if w.Code != want.status || !strings.Contains(body, want.body) {
+			t.Errorf("%q: got %d %.200q, want %v", path, w.Code, body, want)
 		}
 	}
 }

@@ -244,6 +244,12 @@ var dependencies = []dependency{
 		"latency percentiles without storing every sample",
 	},
 	{
+		"github.com/google/pprof",
+		[]string{"cmd/internal/noderun"},
+		nil,
+		"subtracts two profiles, as net/http/pprof does with its own copy of the package profile",
+	},
+	{
 		"github.com/anishathalye/porcupine",
 		[]string{"cluster/consistency"},
 		nil,
