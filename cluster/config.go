@@ -250,6 +250,9 @@ type Config struct {
 	// Its handler gets each value with its type. A turn that logs a value with methods or private fields behind a reference waits
 	// for the handler, because the node can't copy that value safely. Default: slog.Default.
 	Logger *slog.Logger
+	// CaptureCrashes lets the node read Go's report of a crash, and so hold work that panics after fewer crashes. The node then
+	// replaces the process's debug.SetCrashOutput, and adds tracebacklabels=1 to its GODEBUG. Default off; the commands turn it on.
+	CaptureCrashes bool
 	// AllowChaos lets every client inject faults into this node's links, disk and clock; see
 	// InjectedFaults. For clusters without valuable data. Default off.
 	AllowChaos bool

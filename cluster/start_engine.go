@@ -42,7 +42,7 @@ func (p *parts) startEngine(o *opening) error {
 	tasks := &taskClient{}
 	cfg.TaskClient = tasks
 	cfg.TaskContext, p.cancelTasks = context.WithCancelCause(context.Background())
-	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, crashes.Config{
+	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, p.cfg.CaptureCrashes, crashes.Config{
 		Node: p.self.GetName(), Clock: cfg.Clock, Steady: cfg.Steady, Logger: p.logger,
 	})
 	if p.cfg.Dir != "" {

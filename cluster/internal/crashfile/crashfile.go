@@ -1,7 +1,7 @@
 // Package crashfile keeps the evidence of package crashes in a node's data directory:
 //
 //	running  exists while the node runs; has the machine's boot and the slots of the running work
-//	report   gets Go's report of a panic or fatal error
+//	report   gets Go's report of a panic or fatal error, if the node may capture it
 //	records  has the crash records
 //	history  lists the crashes since the last orderly stop
 //	kills    has the kernel's counts of kills for lack of memory, as the node last saw them
@@ -58,7 +58,8 @@ type Files struct {
 
 // Open returns the files of a data directory that the caller has locked, and a guard that continues from
 // the previous process. With an empty dataDir, nothing is stored. It sets cfg.Recorder.
-func Open(dataDir string, cfg crashes.Config) (*Files, *crashes.Guard) {
+// With captures, the files also get Go's crash output, which belongs to the whole process.
+func Open(dataDir string, captures bool, cfg crashes.Config) (*Files, *crashes.Guard) {
 	f := &Files{logger: cfg.Logger}
 	cfg.Recorder = f
 	guard := crashes.New(cfg)
@@ -72,7 +73,7 @@ func Open(dataDir string, cfg crashes.Config) (*Files, *crashes.Guard) {
 	if death != nil {
 		f.extendHistory(Crash{Restarted: time.Now(), Cause: death.Cause})
 	}
-	if err := f.create(now); err != nil {
+	if err := f.create(now, captures); err != nil {
 		f.logger.Warn("cannot record crashes; work that crashes this node may not be found", "error", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -118,11 +119,11 @@ func (f *Files) readDeath(now host) *crashes.Death {
 	return d
 }
 
-func (f *Files) create(m host) error {
+func (f *Files) create(m host, captures bool) error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
 	}
-	return errors.Join(captureReport(f), f.slots.create(f.path(runningFile), m),
+	return errors.Join(f.createReport(captures), f.slots.create(f.path(runningFile), m),
 		f.writeJSON(killsFile, m.kills), f.writeJSON(historyFile, f.history))
 }
 

@@ -23,7 +23,7 @@ var work = crashes.Task(&messages.Work{Kind: "job", Key: "a", Name: "Work"}, "id
 
 func open(dir string) (*Files, *crashes.Guard) {
 	clock := func() int64 { return time.Now().UnixNano() }
-	return Open(dir, crashes.Config{Node: "n1", Clock: clock, Steady: clock, Logger: slog.New(slog.DiscardHandler)})
+	return Open(dir, true, crashes.Config{Node: "n1", Clock: clock, Steady: clock, Logger: slog.New(slog.DiscardHandler)})
 }
 
 func recurse(n int) int { return recurse(n+1) + 1 } //nolint:staticcheck // the overflow is the purpose

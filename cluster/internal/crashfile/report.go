@@ -27,12 +27,16 @@ var capture struct {
 	by *Files
 }
 
-func captureReport(f *Files) error {
+// createReport empties the report, which would otherwise explain the next crash too.
+func (f *Files) createReport(captures bool) error {
 	file, err := os.OpenFile(f.path(reportFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+	if !captures {
+		return nil
+	}
 	capture.Lock()
 	defer capture.Unlock()
 	capture.by = f

@@ -11,11 +11,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/logqueue"
 )
 
-// StartLocal starts a cluster in this process, on the ports from cfg.Listen or the next
+// StartLocal starts a cluster that owns this process, on the ports from cfg.Listen or the next
 // free block. Free ports may be taken before the nodes use them, so it retries.
 func StartLocal(ctx context.Context, t *term.Terminal, nodes int, cfg cluster.Config) (*cluster.Local, error) {
+	cfg.CaptureCrashes = true
+	logqueue.CatchBrokenPipes()
 	listen := cfg.Listen
 	host, portText, err := net.SplitHostPort(listen)
 	if err != nil {

@@ -44,6 +44,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	memory.EnforceBudget(ctx, cfg.MemoryPlan())
 	memory.UseHugePages()
 	cfg.allowThreads()
+	cfg.CaptureCrashes = true
 	r := &run{cfg: cfg, t: t, secret: secret, service: newSystemdService(cfg.Logger), began: time.Now()}
 	if err := r.start(ctx); err != nil {
 		return err
