@@ -92,7 +92,7 @@ func (n *Node) StopBlockers(ctx context.Context) ([]string, error) {
 // the dashboard. That port stays open, because other nodes, Go clients and the command line
 // connect to the address that the node advertises. Most gRPC clients cannot add a prefix, and
 // neither can the Go client; mount the handler at "/" for them. gRPC also needs HTTP/2. Middleware
-// that wraps the ResponseWriter must keep its Flush and Unwrap methods.
+// that wraps the ResponseWriter must keep its Flush and Unwrap methods, or streams get an error.
 //
 // The access rules of the node's own port apply:
 //

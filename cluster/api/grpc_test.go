@@ -79,11 +79,10 @@ func TestStockGRPCClient(t *testing.T) {
 			}
 
 			for _, path := range []string{invokeRPCPath, addItemPath} {
-				for want, request := range map[codes.Code]string{
-					codes.InvalidArgument: "\xff", codes.ResourceExhausted: strings.Repeat("x", 20_000),
-				} {
-					if err := c.Invoke(ctx, path, wrapperspb.Bytes([]byte(request)), &invoked, option); status.Code(err) != want {
-						t.Errorf("%s: got %v, want %v", path, err, want)
+				for _, request := range []string{"\xff", strings.Repeat("x", 20_000)} {
+					err := c.Invoke(ctx, path, wrapperspb.Bytes([]byte(request)), &invoked, option, grpc.Trailer(&trailer))
+					if status.Code(err) != codes.InvalidArgument || !slices.Equal(trailer["actor-code"], []string{"invalid"}) {
+						t.Errorf("%s: got %v with %v, want the code invalid", path, err, trailer)
 					}
 				}
 			}

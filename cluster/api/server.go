@@ -214,6 +214,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer source.finish()
 		w = source
 	}
+	if !httpio.CanFlush(out.limited.ResponseWriter) {
+		w, r = httpio.RefuseStreams(w, r)
+	}
 	if noRoom != nil {
 		noRoom.Write(w)
 		return

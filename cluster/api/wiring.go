@@ -117,6 +117,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 	return []connect.HandlerOption{
 		connect.WithReadMaxBytes(bodyBytes + rpcOverheadBytes),
+		connect.WithInterceptors(httpio.RPCInterceptor{}),
 		connect.WithRecover(func(_ context.Context, spec connect.Spec, _ http.Header, cause any) error {
 			return rpcPanicked(logger, spec.Procedure, cause)
 		}),

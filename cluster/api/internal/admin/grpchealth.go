@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -104,7 +103,7 @@ func (h *healthWatcher) Watch(_ context.Context, _ *grpchealth.CheckRequest, cha
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.watches) >= h.limit {
-		return nil, connect.NewError(connect.CodeResourceExhausted, errors.New("this node has too many health watches; use another node"))
+		return nil, httpio.RPCError(httpio.OverloadedReply(httpio.Overloaded("this node has too many health watches; use another node")))
 	}
 	h.watches[&changed] = struct{}{}
 	if !h.running {

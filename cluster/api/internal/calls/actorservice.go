@@ -78,7 +78,7 @@ func (s *ActorService) invoke(
 func (s *ActorService) invokeBinary(ctx context.Context, request []byte, header, responseHeader http.Header) ([]byte, error) {
 	in, out := &messages.InvokeRequest{}, &messages.InvokeResponse{}
 	if err := proto.Unmarshal(request, in); err != nil {
-		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("unmarshal message: unmarshal into %T: %w", in, err))
+		return nil, httpio.RPCError(httpio.InvalidReply(fmt.Sprintf("unmarshal message: unmarshal into %T: %v", in, err)))
 	}
 	if err := s.call(ctx, in, out, header, responseHeader); err != nil {
 		return nil, err
@@ -270,7 +270,7 @@ func (s *ActorService) outcome(
 	}
 	call, err := s.Parser.outcomeCall(in)
 	if err != nil {
-		return nil, connect.NewError(connect.CodeInvalidArgument, err)
+		return nil, httpio.RPCError(httpio.InvalidReply(err.Error()))
 	}
 	age := time.Duration(min(in.GetAgeMs(), ageMaxMillis)) * time.Millisecond
 	outcome, reply, err := s.Outcomes.resolve(ctx, call, age, s.timeout(ctx))

@@ -52,7 +52,8 @@ func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints httpio.
 			}
 			for _, rpc := range declared.Live {
 				m := k.Methods[rpc.Name]
-				endpoints[rpc.Path] = serviceEndpoint(m, s.liveHandler(s.method(declared.KeyHeader, rpc, m), m, options))
+				live := httpio.RPC(s.liveHandler(s.method(declared.KeyHeader, rpc, m), m, options))
+				endpoints[rpc.Path] = serviceEndpoint(m, live.Handler)
 			}
 		}
 	}

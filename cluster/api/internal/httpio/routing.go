@@ -155,7 +155,10 @@ func Batch(serve http.HandlerFunc) Endpoint {
 	return Endpoint{Methods: []string{http.MethodPost}, Handler: serve, Batch: true}
 }
 
-// RPC returns the endpoint of a handler of connect.
+// RPC returns the endpoint of a handler of connect, which has an [RPCInterceptor], or of a [UnaryHandler].
 func RPC(h http.Handler) Endpoint {
+	if _, unary := h.(*handler); !unary {
+		h = codingRefusals(h)
+	}
 	return Endpoint{Methods: []string{http.MethodPost}, Handler: h, RPC: true}
 }

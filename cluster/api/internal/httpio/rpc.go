@@ -13,8 +13,10 @@ import (
 )
 
 // RPCError turns a reply into an error of Connect and gRPC, with the reply as detail.
-func RPCError(r *messages.Reply) *connect.Error {
-	e := connect.NewError(rpcCode(r.GetCode()), errors.New(ErrorOf(r).Error()))
+func RPCError(r *messages.Reply) *connect.Error { return rpcErrorWith(rpcCode(r.GetCode()), r) }
+
+func rpcErrorWith(status connect.Code, r *messages.Reply) *connect.Error {
+	e := connect.NewError(status, errors.New(ErrorOf(r).Error()))
 	if detail, err := connect.NewErrorDetail(&messages.Reply{
 		Code: r.GetCode(), Rejection: r.GetRejection(), Message: r.GetMessage(), Partition: r.GetPartition(), Term: r.GetTerm(),
 		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(), Replayed: r.GetReplayed(),

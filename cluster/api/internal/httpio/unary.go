@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"sync"
 	"time"
-
-	"connectrpc.com/connect"
 )
 
 const (
@@ -43,7 +41,6 @@ type handler struct {
 	UnaryOptions
 	call    UnaryFunc
 	general http.Handler
-	errors  *connect.ErrorWriter
 }
 
 // UnaryHandler returns the handler of a method for POST requests; general is the method's connect handler. The
@@ -53,7 +50,7 @@ type handler struct {
 // All other requests, including malformed ones, go to the method's connect handler unchanged. So that
 // handler alone defines the other protocols and the errors of the transport.
 func UnaryHandler(call UnaryFunc, general http.Handler, o UnaryOptions) http.Handler {
-	return &handler{UnaryOptions: o, call: call, general: general, errors: connect.NewErrorWriter()}
+	return &handler{UnaryOptions: o, call: call, general: codingRefusals(general)}
 }
 
 // ServeHTTP implements http.Handler.
@@ -89,7 +86,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}()
 	reply, err := h.run(ctx, r, read[prefixBytes:], extra)
 	if err != nil {
-		_ = h.errors.Write(w, r, err) // fails only if the client is gone
+		_ = rpcErrors.Write(w, r, err) // fails only if the client is gone
 		return
 	}
 	maps.Copy(header, extra)

@@ -147,7 +147,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		s.cfg.Logger.Error("cannot hijack a connection for a link", "cause", err)
-		httpio.Internal("this connection cannot become a link").Write(w)
+		httpio.Internal("this connection cannot become a link; give the middleware's http.ResponseWriter an Unwrap method").Write(w)
 		return
 	}
 	l.serve(ctx, conn, buffered.Reader.Buffered(), buffered)
