@@ -48,8 +48,8 @@ func (n *Node) Partitions() (count, replicas int) {
 }
 
 // Client returns a client that calls actors of the whole cluster through this node, without
-// a connection. It stops with the node. For a client that outlives a node, use
-// [client.Dial] with the addresses of several.
+// a connection. Its calls count in the node's metrics, traces and memory like those of any client, but need no permissions. It stops
+// with the node. For a client that outlives a node, use [client.Dial] with the addresses of several.
 func (n *Node) Client() *client.Client { return n.client }
 
 // Ready is closed when the node can serve for the first time: it belongs to a cluster and

@@ -86,6 +86,9 @@ type parts struct {
 	feed         *overview.Feed
 	runner       *runner.Runner
 
+	// ownClient is for tasks and metrics. Their calls are the cluster's own work, so they don't wait with those of clients.
+	ownClient *client.Client
+
 	server  *api.Server
 	mounted *backend.Mount
 	client  *client.Client

@@ -54,8 +54,8 @@ func (p *parts) startEngine(o *opening) error {
 		return err
 	}
 	p.engine = engine
-	p.client = p.newClient()
-	tasks.Directory = p.client
+	p.ownClient = p.newClient(p.calls())
+	tasks.Directory = p.ownClient
 	p.delivery = delivery.New(p.calls(), p.logger)
 	p.backups = autobackup.New(&autobackup.Config{
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
@@ -97,12 +97,12 @@ func (p *parts) startEngine(o *opening) error {
 // the client, which needs the engine, exists.
 type taskClient struct{ actors.Directory }
 
-// newClient returns the client that calls through this node.
-func (p *parts) newClient() *client.Client {
+// newClient returns a client in this process.
+func (p *parts) newClient(through client.Node) *client.Client {
 	if p.tracer == nil {
-		return client.InProcess(p.calls())
+		return client.InProcess(through)
 	}
-	return client.InProcess(p.calls(), client.WithInterceptor(p.tracer.Client()))
+	return client.InProcess(through, client.WithInterceptor(p.tracer.Client()))
 }
 
 // engineConfig connects the engine to the other parts. It signals awake when the node is no longer idle.

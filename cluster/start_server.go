@@ -50,6 +50,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		return err
 	}
 	p.server = server
+	p.client = p.newClient(engine.Embedded)
 	p.recordingActivity = startRoutine(p.activity.Run)
 	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
@@ -85,7 +86,7 @@ func (p *parts) measured() *metrics.Config {
 		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Loops: p.runner,
 		Workers: p.workers, Attempts: p.attempts, Turns: p.turns,
 		Stats: &p.stats, Status: p.status, Masterships: &p.history.Masterships, TLS: p.trust, Certificates: p.certificates,
-		Behaviors: p.cfg.Behaviors, Directory: p.client,
+		Behaviors: p.cfg.Behaviors, Directory: p.ownClient,
 	}
 }
 

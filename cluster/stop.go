@@ -162,9 +162,10 @@ func (p *parts) close(killed bool) error {
 		p.feed.Close()
 		p.delivery.Close()
 		p.backups.Close()
-		p.client.Close()
+		p.ownClient.Close()
 	}
 	if p.server != nil {
+		p.client.Close()
 		p.mounted.Close()
 		errs = append(errs, p.server.Close())
 	} else if p.port != nil {

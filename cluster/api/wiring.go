@@ -140,6 +140,9 @@ func (s *Server) wire(life context.Context, p *parts) {
 	services := append(s.wireCalls(life, p), s.wireBatches(life, p))
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
+	if node, ok := s.cfg.Engine.(embedder); ok {
+		node.Embed((&embedded{kinds: p.kinds, dispatcher: p.dispatcher, questions: p.questions, hub: p.hub}).submit)
+	}
 	s.audit = p.dispatcher.Audit
 	health := admin.HealthEndpoints(life, status, services, s.cfg.Limits.LiveQueryHeap, p.rpcOptions)
 	s.add(health, admin.ReflectionEndpoints(services, p.rpcOptions))
@@ -196,7 +199,8 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	recovered := func(path string, cause any) error { return rpcPanicked(cfg.Logger, path, cause) }
 	actorService := &calls.ActorService{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Questions: p.questions, Watches: p.watches, Callers: p.callers,
-		Names: p.names, Parser: parser, Outcomes: outcomes, Subscribers: subscribers, Heartbeat: cfg.Limits.Heartbeat,
+		Names: p.names, Parser: parser, Outcomes: outcomes, Subscribers: subscribers,
+		Heartbeat: cfg.Limits.Heartbeat, BodyBytes: cfg.Limits.BodyBytes,
 		Unary: httpio.UnaryOptions{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
 	}
 	services := &calls.Services{

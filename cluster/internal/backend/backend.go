@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Calls routes calls to actors. It is all that the in-process client and the delivery of events need.
+// Calls routes calls to actors. It is all that the client of tasks and the delivery of events need.
 type Calls struct {
 	Engine    *node.Node
 	Behaviors []*actors.Behavior
@@ -41,7 +41,23 @@ type Node struct {
 	Reader *status.Reader
 	// Serving returns the members that serve a kind.
 	Serving func(kind string) []string
+	// Embedded is set when the API is created.
+	Embedded Embedded
 }
+
+// Embed is how the API offers its path for calls.
+func (n *Node) Embed(submit func(*messages.Call, func(*messages.Reply))) {
+	n.Embedded = Embedded{Calls: n.Calls, submit: submit}
+}
+
+// Embedded is a node as its program's client sees it. The API counts, traces and limits these calls.
+type Embedded struct {
+	Calls
+	submit func(*messages.Call, func(*messages.Reply))
+}
+
+// Submit implements client.Node.
+func (e Embedded) Submit(call *messages.Call, done func(*messages.Reply)) { e.submit(call, done) }
 
 // Status implements api.Engine.
 func (n *Node) Status(ctx context.Context) (*apitypes.Status, error) { return n.Reader.Status(ctx) }

@@ -99,6 +99,8 @@ func (s *Server) validate(caller *access.Identity, in *batchpb.Call) (checked, *
 	c.Query = m.Query
 	var p *httpio.Problem
 	switch {
+	case len(c.GetPayload()) > s.cfg.Limits.BodyBytes:
+		p = httpio.Invalid("%s", httpio.TooLarge(s.cfg.Limits.BodyBytes).Message)
 	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
 		p = httpio.Invalid("a delete has no method and no request")
 	case c.GetMaxLagMs() > 0 && !m.Query:

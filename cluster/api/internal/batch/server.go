@@ -62,7 +62,7 @@ type Config struct {
 
 // Limits holds the fields of api.Limits that apply to batches and streams.
 type Limits struct {
-	// Calls limits one batch or message, and BodyBytes a batch in JSON.
+	// Calls limits one batch or message, and BodyBytes a batch in JSON and the request of each call.
 	Calls, BodyBytes int
 	// Bytes limits the node's calls in flight, and separately its unsent replies.
 	Bytes int

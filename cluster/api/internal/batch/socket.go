@@ -26,6 +26,9 @@ func (s *Server) NewSocketCalls(client *access.Identity, address string, wake fu
 // Start starts a call, or returns why it can't run.
 func (sc *SocketCalls) Start(caller *access.Identity, id uint64, in *apitypes.BatchCall) *httpio.Problem {
 	s := sc.server
+	if limit := s.cfg.Limits.BodyBytes; len(in.Request) > limit { // a socket's message may be a little larger
+		return httpio.TooLarge(limit)
+	}
 	c, p := s.checkJSON(caller, in)
 	if p != nil {
 		return p

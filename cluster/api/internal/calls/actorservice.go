@@ -39,6 +39,8 @@ type ActorService struct {
 	Subscribers *Subscribers
 	// Heartbeat is the interval of a live query's keepalives.
 	Heartbeat time.Duration
+	// BodyBytes limits the payload of a call.
+	BodyBytes int
 	// Unary must agree with the options of Endpoints.
 	Unary httpio.UnaryOptions
 }
@@ -97,6 +99,9 @@ func (s *ActorService) call(
 	call := &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
 		Query: m.Query, TimeoutMs: s.Parser.Timeouts.Millis(s.timeout(ctx)), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
+	}
+	if len(call.GetPayload()) > s.BodyBytes {
+		return httpio.RPCError(httpio.InvalidReply(httpio.TooLarge(s.BodyBytes).Message))
 	}
 	if call.GetMaxLagMs() > 0 && !m.Query {
 		return httpio.RPCError(httpio.InvalidReply(m.String() + " is a command; only queries accept stale reads"))

@@ -86,6 +86,11 @@ func MethodOf(c *messages.Call) string {
 	return c.GetMethod()
 }
 
+// IsLive reports whether a call is the long poll of a live query. The engine refuses a live query that is also a stale read.
+func IsLive(c *messages.Call) bool {
+	return c.GetFollow() != nil && c.GetQuery() && c.GetQuestion() == nil && c.GetMaxLagMs() == 0
+}
+
 // Running is a call in flight.
 type Running struct {
 	method  *Method

@@ -132,6 +132,17 @@ func (ks *Kinds) Callable(kind, name string, query bool) (*Method, *httpio.Unkno
 	return ks.Find(kind, name)
 }
 
+// Of is Callable for the call of a Go client, which may also be a delete or a built-in method.
+func (ks *Kinds) Of(c *messages.Call) (*Method, *httpio.UnknownName) {
+	switch k := ks.Get(c.GetKind()); {
+	case k != nil && c.GetDelete():
+		return k.Deletion, nil
+	case k != nil && messages.IsBuiltin(c.GetMethod()):
+		return k.Builtins[c.GetMethod()](), nil
+	}
+	return ks.Callable(c.GetKind(), c.GetMethod(), c.GetQuery())
+}
+
 // Unknown explains that this node does not serve a kind, and names the nodes that do.
 func (ks *Kinds) Unknown(kind string) *httpio.UnknownName {
 	nodes := ks.NodesWith(kind)

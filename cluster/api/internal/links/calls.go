@@ -83,7 +83,7 @@ func (l *link) submit(c *messages.Call) {
 	size := dispatch.PayloadBytes(c)
 	caller := l.caller.Load()
 	m, problem := l.check(c, caller)
-	if problem == nil && !isLive(c) {
+	if problem == nil && !dispatch.IsLive(c) {
 		problem = l.reserve(size)
 	}
 	if problem != nil {
@@ -97,7 +97,7 @@ func (l *link) submit(c *messages.Call) {
 	if !l.cfg.TrustCallers {
 		auth.SetCaller(c, caller)
 	}
-	if isLive(c) {
+	if dispatch.IsLive(c) {
 		l.submitLive(c, caller)
 		return
 	}

@@ -124,15 +124,7 @@ func permit(i *access.Identity, route, kind, key, method string) *messages.Reply
 
 // checkMethod checks a call of an actor.
 func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *messages.Reply) {
-	var m *dispatch.Method
-	var u *httpio.UnknownName
-	if k := kinds.Get(c.GetKind()); k != nil && c.GetDelete() {
-		m = k.Deletion
-	} else if k != nil && messages.IsBuiltin(c.GetMethod()) {
-		m = k.Builtins[c.GetMethod()]()
-	} else {
-		m, u = kinds.Callable(c.GetKind(), c.GetMethod(), c.GetQuery())
-	}
+	m, u := kinds.Of(c)
 	if u != nil {
 		return nil, httpio.NotFoundReply(u)
 	}

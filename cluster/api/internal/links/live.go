@@ -8,12 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// isLive reports whether a checked call is the long poll of a live query. The engine refuses a live query
-// that is also a stale read.
-func isLive(c *messages.Call) bool {
-	return c.GetFollow() != nil && c.GetQuery() && c.GetQuestion() == nil && c.GetMaxLagMs() == 0
-}
-
 // liveRequest is the long poll of a live query. It counts toward the limit of the hub, not toward
 // the calls of the link.
 type liveRequest struct {
