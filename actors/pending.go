@@ -55,6 +55,8 @@ type pendingEffects struct {
 	member     string
 	reply      []byte
 	broadcasts []*messages.Broadcast
+	// departure is set if the turn handles a departure. That is a send, although the turn hides its sender.
+	departure bool
 	// spans is nil until a library changes the tracing of the turn.
 	spans *library.Spans
 	// moreTimers is the number of timers that the turn adds, minus the number that it removes.

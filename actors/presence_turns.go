@@ -127,6 +127,7 @@ func (t *turn) acceptDeparture() bool {
 	// The handler sees the member as its caller, and nothing of the send that the actor made to itself.
 	t.correlation, t.from = "", ActorID{}
 	t.pending().member = m.GetAttachment().GetClient()
+	t.effects.departure = true
 	t.activation.caller = m.GetCaller()
 	t.activation.claims = m.GetClaims()
 	t.changeMembers(func(r *roster) { r.remove(m) })

@@ -21,8 +21,9 @@ func (t *turn) checkRoom() {
 	if t.effects.erased {
 		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
 	}
-	// A subscriber could wait for itself; see Topic.Publish. A turn that is only repeated publishes nothing.
-	if h := t.activation.host; t.from.Kind != "" || h == nil || h.Repeats {
+	// A subscriber could wait for itself, and a member would never leave. A turn that is only repeated publishes nothing.
+	handlesSend := t.from.Kind != "" || t.effects.departure
+	if h := t.activation.host; handlesSend || h == nil || h.Repeats {
 		return
 	}
 	asked := false

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -159,4 +160,42 @@ func TestLimitsOfTopics(t *testing.T) {
 		news.Publish(tx, one(1))
 		tx.Erase()
 	})
+}
+
+func TestMemberLeavesAlthoughItsTopicIsFull(t *testing.T) {
+	enter := actors.NewCommand[*pb.AddRequest, *actors.Rights]("toy", "Enter")
+	exit := actors.NewCommand[*actors.Departure, *pb.Count]("toy", "Exit")
+	for name, leave := range map[string]func(*bench, *actorstest.Member){
+		"closed":    func(_ *bench, m *actorstest.Member) { m.Leave() },
+		"timed out": func(b *bench, m *actorstest.Member) { m.Drop(); b.Advance(time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, actors.Presence(enter, exit, time.Second),
+				actors.On(enter, func(toyTx, *pb.AddRequest) (*actors.Rights, error) { return nil, nil }),
+				actors.On(exit, func(tx toyTx, _ *actors.Departure) (*pb.Count, error) {
+					tx.State.Value++
+					news.Publish(tx, one(7))
+					return nil, nil
+				}),
+				actors.On(hear, func(tx toyTx, m *pb.AddRequest) (*pb.Count, error) {
+					tx.State.Value += m.GetDelta()
+					return nil, nil
+				}))
+			b.subscribe("a")
+			member, err := b.Join(id("room"), actors.Caller{Name: "ann"}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			b.Settle()
+			for range 4 {
+				b.publish("p", make([]int64, actors.TopicLagMax/4)...)
+			}
+			b.deliverAll(protocol.TopicPublish)
+			b.failsIn("p", "the topic news is full", func(tx toyTx) { news.Publish(tx, one(1)) })
+			leave(b, member)
+			b.want("room", 1)
+			b.Settle()
+			b.want("a", 7)
+		})
+	}
 }
