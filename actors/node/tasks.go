@@ -19,7 +19,7 @@ const (
 	TaskRunning = call.TaskRunning
 	// TaskWaiting waits for the limit of its name or of the node, or for another program.
 	TaskWaiting = call.TaskWaiting
-	// TaskRetrying waits for the time of its next attempt.
+	// TaskRetrying waits for the time of its next attempt, or for another try of the command that takes its outcome.
 	TaskRetrying = call.TaskRetrying
 	// TaskFinishing has an attempt on this node, which is no longer its master.
 	TaskFinishing = call.TaskFinishing

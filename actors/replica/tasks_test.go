@@ -317,6 +317,18 @@ func TestResultTooLargeForAHandover(t *testing.T) {
 	}
 }
 
+func TestTaskWhoseResultFailsIsListedAsRetrying(t *testing.T) {
+	o := threeNodes(t, actors.TaskPolicy{})
+	o.do(orderCall("a", "Charge"))
+	o.attempt(1).finish("broken")
+	o.await("the task is listed as retrying", func() bool { return o.listed() == call.TaskRetrying })
+	o.nodes[o.masterNode()].host.EachTask(func(task call.Task) {
+		if got := task.LastError.GetMessage(); !strings.Contains(got, "Note of order/a: out of order") {
+			t.Errorf("the last error is %q", got)
+		}
+	})
+}
+
 func TestEndedAttemptsAreNotPolled(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{})
 	o.do(orderCall("a", "Charge"))

@@ -37,7 +37,7 @@ type TaskView struct {
 	// Since is when the task entered its state, RetryAt when a retrying task runs again.
 	Since   time.Time `json:"since"`
 	RetryAt time.Time `json:"retry_at,omitzero"`
-	// LastError is the error of the newest attempt that failed.
+	// LastError is the error of the newest attempt that failed, or of the command that takes the outcome.
 	LastError string `json:"last_error,omitempty"`
 }
 
@@ -47,7 +47,7 @@ const (
 	TaskRunning = "running"
 	// TaskWaiting: the task waits for a limit of concurrency or rate, or for a node that can run it.
 	TaskWaiting = "waiting"
-	// TaskRetrying: an attempt failed, and the task waits for the time of the next one.
+	// TaskRetrying: an attempt failed, or the command that takes its outcome did. The task waits for the next try.
 	TaskRetrying = "retrying"
 	// TaskFinishing: an attempt runs on a node that is no longer the actor's master.
 	TaskFinishing = "finishing"

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Describe returns a task for a list. since is by the wall clock.
@@ -41,8 +42,26 @@ func (p *Pool) Each(visit func(call.Task)) {
 	p.each(func(r *run) {
 		t := Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)
 		t.Stopping = r.stopping
+		if t.State == call.TaskRetrying {
+			t.LastError = r.refusal
+			t.Since = time.Unix(0, r.refusedSince)
+		}
 		visit(t)
 	})
+}
+
+// noteRefusal records that the master could not commit the end of an attempt, and will try again.
+func (p *Pool) noteRefusal(id *messages.AttemptID, why *messages.Rejection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := p.runs[keyOf(id)]
+	if r == nil {
+		return // it ran on a former master
+	}
+	if r.refusal == nil {
+		r.refusedSince = p.node.Cfg.Clock()
+	}
+	r.refusal = why
 }
 
 // Count adds the attempts to counts.
@@ -60,6 +79,8 @@ func (r *run) state() string {
 		return call.TaskStuck
 	case r.movedAt != 0:
 		return call.TaskFinishing
+	case r.refusal != nil:
+		return call.TaskRetrying
 	}
 	return call.TaskRunning
 }

@@ -52,6 +52,10 @@ type run struct {
 	sequence uint64
 	// endedAt is set once no event can follow.
 	endedAt int64
+	// refusal is why the master's newest try to commit the attempt's end has failed, or nil. refusedSince is the
+	// first such failure, by the wall clock.
+	refusal      *messages.Rejection
+	refusedSince int64
 
 	// master is the newest poll of the attempt's master, or nil while the attempt has no master. term is the
 	// term of its last master.

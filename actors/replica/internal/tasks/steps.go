@@ -270,6 +270,10 @@ func (tb *Table) repeat(t *task, reply *messages.Reply) {
 		}
 		t.failure = failing.NewRecord(t.pt.Number, t.pt.Offset, w, t.row.GetId())
 	}
+	if t.event.GetEnd() {
+		why := actors.ErrorText("the task has ended, but its actor can't take the outcome: "+reply.GetMessage(), rejectionBytes)
+		tb.Pool.noteRefusal(tb.pollOf(t).GetAttempt(), &messages.Rejection{Code: attempt.CodeError, Message: why})
+	}
 	tb.pause(t)
 	tb.Failing.RetryLater(t.failure, reply, func() { tb.resume(t) })
 }
