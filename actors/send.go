@@ -43,7 +43,9 @@ type sendSpec struct {
 	name   string
 	cron   *cron.Schedule
 	policy *DowntimePolicy
-	err    error
+	// hasStart is set if In or At has named a time other than now.
+	hasStart bool
+	err      error
 }
 
 // specOf collects the options of one send.

@@ -9,6 +9,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -43,12 +46,18 @@ var (
 
 // In makes a timer due d after [Tx.Now]. See [Command.Schedule].
 func In(d time.Duration) SendOption {
-	return sendOption(func(s *sendSpec) { s.timed, s.after, s.at = true, max(d, 0), time.Time{} })
+	return sendOption(func(s *sendSpec) {
+		s.timed, s.after, s.at = true, max(d, 0), time.Time{}
+		s.hasStart = d > 0
+	})
 }
 
 // At is [In] with a time instead of a duration. A time in the past is due at once.
 func At(t time.Time) SendOption {
-	return sendOption(func(s *sendSpec) { s.timed, s.after, s.at = true, 0, t })
+	return sendOption(func(s *sendSpec) {
+		s.timed, s.after, s.at = true, 0, t
+		s.hasStart = !t.IsZero()
+	})
 }
 
 // Every makes a timer periodic, with a period of at least one millisecond. It is first due
@@ -68,6 +77,9 @@ func Every(d time.Duration) SendOption {
 // Named gives a timer a name of at most 128 bytes, unique within its actor. A new timer with
 // the same name replaces the old timer, and [Tx.Cancel] cancels a timer by its name. A timer without a
 // name can be neither replaced nor canceled.
+//
+// A repeating timer that is set again with the same command and the same [Every] or [Cron] continues: it takes the new
+// message and policy, and neither loses nor repeats a run. To restart it, cancel it first, or choose another start with [In] or [At].
 func Named(name string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.name = name
@@ -142,7 +154,53 @@ func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
 		t.requireUpgrade()
 	}
 	t.addEffect(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
+	if old := t.repeatingTimer(name); old != nil && t.activation.allows(feature.ContinuedTimers) {
+		timer.Due = s.dueAfterReplacing(old, timer, t.now)
+		// If the timer has fired, or the turn has changed it, old is not what is stored.
+		if old == t.activation.timers[name] && proto.Equal(old, timer) {
+			return // a change would write its rows, and end the pause of a timer that fails
+		}
+	}
 	t.putTimer(name, timer)
+}
+
+// repeatingTimer returns the repeating timer of a name as the turn would leave it, or nil.
+func (t *turn) repeatingTimer(name string) *messages.Timer {
+	timer, changed := t.pending().timers[name]
+	switch {
+	case changed:
+	case t.fired.GetName() == name:
+		timer = t.activation.firing.Next
+	default:
+		timer = t.activation.timers[name]
+	}
+	if !protocol.Repeats(timer) {
+		return nil
+	}
+	return timer
+}
+
+// dueAfterReplacing returns when a new timer is first due if it replaces a repeating timer. Counting from now would drop
+// the runs that are due and have not fired yet, and a start in the past would repeat those that have.
+func (s *sendSpec) dueAfterReplacing(old, timer *messages.Timer, now time.Time) int64 {
+	if old.GetMethod() != timer.GetMethod() || !protocol.SameTimes(old, timer) {
+		return timer.GetDue()
+	}
+	if !s.hasStart {
+		return min(old.GetDue(), timer.GetDue())
+	}
+	// Both timers are the same schedule if they have the same times, and neither begins after the next of these.
+	latest := max(old.GetDue(), timer.GetDue())
+	var same bool
+	if s.cron != nil {
+		same = latest <= protocol.NextRun(s.cron, now.UnixNano())
+	} else {
+		same = (old.GetDue()-timer.GetDue())%timer.GetEvery() == 0 && latest-timer.GetEvery() <= now.UnixNano()
+	}
+	if same {
+		return old.GetDue()
+	}
+	return timer.GetDue()
 }
 
 // timer returns the timer that the options describe, if it is set now.

@@ -298,3 +298,55 @@ func TestTimerOfRemovedMethod(t *testing.T) {
 		t.Errorf("aborted: got %+v, %v, want the timer gone", e, err)
 	}
 }
+
+// Each case sets a timer at 0 s, and again at 25 s. The timer has not fired in between.
+func TestSettingARepeatingTimerAgain(t *testing.T) {
+	type options = []actors.SendOption
+	at := func(seconds int64) actors.SendOption { return actors.At(time.Unix(seconds, 0)) }
+	every := actors.Every(10 * time.Second)
+	cron := actors.Cron("*/10 * * * * *", "UTC")
+	const unchanged = ""
+	for name, test := range map[string]struct {
+		first, again options
+		want         string
+	}{
+		"cron":                    {options{cron}, options{cron}, unchanged},
+		"period":                  {options{every}, options{every}, unchanged},
+		"period that is not over": {options{actors.Every(time.Minute)}, options{actors.Every(time.Minute)}, unchanged},
+		"at once":                 {options{every}, options{actors.In(0), every}, unchanged},
+		"another policy":          {options{cron}, options{cron, actors.OnDowntime(actors.All)}, "t=10s was 10s"},
+		"cron with a past start":  {options{cron, at(20)}, options{cron, at(10)}, unchanged},
+		"period with past start":  {options{every, at(20)}, options{every, at(10)}, unchanged},
+		"start at the next run":   {options{every}, options{every, at(30)}, unchanged},
+		"later start":             {options{every}, options{every, at(40)}, "t=40s was 10s"},
+		"cron with a later start": {options{cron}, options{cron, actors.In(time.Minute)}, "t=1m30s was 10s"},
+		"earlier start":           {options{cron, at(100)}, options{cron, at(10)}, "t=10s was 1m40s"},
+		"start removed":           {options{every, at(100)}, options{every}, "t=35s was 1m40s"},
+		"start between two runs":  {options{every}, options{every, actors.In(time.Second)}, "t=26s was 10s"},
+		"another period":          {options{every}, options{actors.Every(time.Second)}, "t=26s was 10s"},
+		"another zone":            {options{cron}, options{actors.Cron("*/10 * * * * *", "Europe/Oslo")}, "t=30s was 10s"},
+		"no repetition":           {options{at(10)}, options{actors.In(10 * time.Second)}, "t=35s was 10s"},
+	} {
+		c := newCrate(t)
+		c.mustRun(t, actors.Input{Now: time.Unix(0, 0)}, set(append(test.first, actors.Named("t"))...))
+		e := c.mustRun(t, actors.Input{Now: time.Unix(25, 0)}, set(append(test.again, actors.Named("t"))...))
+		if got := changes(e.Timers); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestRepeatingTimerTakesANewMessageOrRestarts(t *testing.T) {
+	options := []actors.SendOption{actors.Every(10 * time.Second), actors.Named("t")}
+	c := newCrate(t)
+	c.mustRun(t, actors.Input{Now: time.Unix(0, 0)}, set(options...))
+	late := actors.Input{Now: time.Unix(25, 0)}
+	e := c.mustRun(t, late, func(tx crateTx) error { doIt.Schedule(tx, text("new"), options...); return nil })
+	if got := changes(e.Timers); got != "t=10s was 10s" || !strings.HasSuffix(string(e.Timers[0].GetTimer().GetPayload()), "new") {
+		t.Errorf("with a new message: got %v", e.Timers)
+	}
+	e = c.mustRun(t, late, func(tx crateTx) error { tx.Cancel("t"); return set(options...)(tx) })
+	if got := changes(e.Timers); got != "t=35s was 10s" {
+		t.Errorf("after Cancel: got %q", got)
+	}
+}

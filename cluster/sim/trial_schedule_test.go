@@ -2,11 +2,13 @@ package sim
 
 import (
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
@@ -64,5 +66,55 @@ func scheduling(c *Client) {
 		}
 		_, _ = calendarSet.Call(c.Context(), c, c.Pick("calendar", 16).Key, m) // the history has the result
 		c.Sleep(4 * time.Second)
+	}
+}
+
+// Each turn of a sweeper sets the same schedule. Its state lists the runs that did not follow the previous one.
+func TestScheduleThatIsSetAgainLosesNoRun(t *testing.T) {
+	testkit.Slow(t)
+	const period = 5 * time.Second
+	touch := actors.NewCommand[*trialpb.Nothing, *trialpb.Nothing]("sweeper", "Touch")
+	sweep := actors.NewInternalCommand[*trialpb.Nothing, *trialpb.Nothing]("sweeper", "Sweep")
+	runs := actors.NewQuery[*trialpb.Nothing, *trialpb.Alarm]("sweeper", "Runs")
+	when := map[string]actors.SendOption{"cron": actors.Cron("*/5 * * * * *", "UTC"), "every": actors.Every(period)}
+	ensure := func(tx alarmTx, _ *trialpb.Nothing) (*trialpb.Nothing, error) {
+		if due := tx.Due(); !due.IsZero() {
+			last := time.Unix(0, int64(tx.State.GetGenerations()))
+			if tx.State.GetGenerations() != 0 && due.Sub(last) != period {
+				tx.State.Faults = append(tx.State.Faults, fmt.Sprintf("%v follows %v", due, last))
+			}
+			tx.State.Generations = uint64(due.UnixNano())
+		}
+		sweep.Schedule(tx, nil, when[tx.Actor().Key], actors.Named("sweep"), actors.OnDowntime(actors.All))
+		return nil, nil
+	}
+	keys := []string{"cron", "every"}
+	sweepers := trial{
+		behaviors: func() []*actors.Behavior {
+			return []*actors.Behavior{actors.Define("sweeper", actors.On(touch, ensure), actors.On(sweep, ensure),
+				actors.Read(runs, func(v actors.View[*trialpb.Alarm], _ *trialpb.Nothing) (*trialpb.Alarm, error) { return v.State, nil }))}
+		},
+		clients: []func(*Client){func(c *Client) {
+			for ; c.Running(); c.Sleep(500 * time.Millisecond) {
+				_, _ = touch.Call(c.Context(), c, keys[c.rng.IntN(len(keys))], nil) // the history has the result
+			}
+		}},
+		finally: finals{"no run is lost": func(*World) func(*Client) error {
+			return func(c *Client) error {
+				for _, key := range keys {
+					s, err := runs.Call(c.Context(), c, key, nil)
+					if err != nil {
+						return err
+					}
+					if s.GetGenerations() == 0 || len(s.GetFaults()) > 0 {
+						return fmt.Errorf("%s has never run, or has lost runs: %q", key, s.GetFaults())
+					}
+				}
+				return nil
+			}
+		}},
+	}
+	for _, seed := range seeds(t, 1) {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) { Test(t, sweepers.config(seed), sweepers.body) })
 	}
 }

@@ -76,6 +76,8 @@ var (
 	WatchRenewals      = add(6, "watches that ignore an outdated `Gone`")
 	SoleAnswers        = add(6, "answers that replicas store without a read")
 	LocalSends         = add(6, "sends that share their sender's commit")
+
+	ContinuedTimers = add(7, "repeating timers that continue when a turn sets them again")
 )
 
 // A Feature is something that a cluster may use from a feature level on.
