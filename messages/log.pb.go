@@ -829,6 +829,10 @@ type Turn struct {
 	// After the turn, the session of its request has only this answer and this low-water mark. So replicas replace the
 	// session's row without reading it. Written from level 6 on.
 	SoleAnswer bool `protobuf:"varint,34,opt,name=sole_answer,json=soleAnswer,proto3" json:"sole_answer,omitempty"`
+	// The reply gets a row of its own, whatever its size; see Answer.reply_apart. Written from level 7 on, as is reply_is_state.
+	ReplyApart bool `protobuf:"varint,35,opt,name=reply_apart,json=replyApart,proto3" json:"reply_apart,omitempty"`
+	// The reply equals the new state, which the turn has whole. The field reply is empty.
+	ReplyIsState bool `protobuf:"varint,36,opt,name=reply_is_state,json=replyIsState,proto3" json:"reply_is_state,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
 	// IDs of the actor's earlier tasks that the turn stopped; see Work.stopped. Written from level 4 on.
@@ -1047,6 +1051,20 @@ func (x *Turn) GetSample() []byte {
 func (x *Turn) GetSoleAnswer() bool {
 	if x != nil {
 		return x.SoleAnswer
+	}
+	return false
+}
+
+func (x *Turn) GetReplyApart() bool {
+	if x != nil {
+		return x.ReplyApart
+	}
+	return false
+}
+
+func (x *Turn) GetReplyIsState() bool {
+	if x != nil {
+		return x.ReplyIsState
 	}
 	return false
 }
@@ -3599,6 +3617,8 @@ type Answer struct {
 	Fenced bool `protobuf:"varint,7,opt,name=fenced,proto3" json:"fenced,omitempty"`
 	// See Turn.content.
 	Content uint64 `protobuf:"varint,8,opt,name=content,proto3" json:"content,omitempty"`
+	// The reply is in a row of its own, which exists as long as this answer does. Written from level 7 on.
+	ReplyApart bool `protobuf:"varint,9,opt,name=reply_apart,json=replyApart,proto3" json:"reply_apart,omitempty"`
 	// The command that used an idempotency key; "delete" for a deletion. Empty for numbered
 	// requests, for fences, and in rows that an earlier release wrote.
 	Method string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
@@ -3695,6 +3715,13 @@ func (x *Answer) GetContent() uint64 {
 		return x.Content
 	}
 	return 0
+}
+
+func (x *Answer) GetReplyApart() bool {
+	if x != nil {
+		return x.ReplyApart
+	}
+	return false
 }
 
 func (x *Answer) GetMethod() string {
@@ -5999,7 +6026,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\x87\t\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xce\t\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -6026,7 +6053,10 @@ const file_log_proto_rawDesc = "" +
 	"\x05asked\x18  \x01(\tR\x05asked\x12\x16\n" +
 	"\x06sample\x18! \x01(\fR\x06sample\x12\x1f\n" +
 	"\vsole_answer\x18\" \x01(\bR\n" +
-	"soleAnswer\x12%\n" +
+	"soleAnswer\x12\x1f\n" +
+	"\vreply_apart\x18# \x01(\bR\n" +
+	"replyApart\x12$\n" +
+	"\x0ereply_is_state\x18$ \x01(\bR\freplyIsState\x12%\n" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +
@@ -6240,7 +6270,7 @@ const file_log_proto_rawDesc = "" +
 	"SessionRow\x12\x18\n" +
 	"\atouched\x18\x01 \x01(\x03R\atouched\x12\x1b\n" +
 	"\tlow_water\x18\x02 \x01(\x04R\blowWater\x12,\n" +
-	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xbc\x02\n" +
+	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xdd\x02\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x123\n" +
@@ -6249,7 +6279,9 @@ const file_log_proto_rawDesc = "" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12#\n" +
 	"\rreply_dropped\x18\x06 \x01(\bR\freplyDropped\x12\x16\n" +
 	"\x06fenced\x18\a \x01(\bR\x06fenced\x12\x18\n" +
-	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
+	"\acontent\x18\b \x01(\x04R\acontent\x12\x1f\n" +
+	"\vreply_apart\x18\t \x01(\bR\n" +
+	"replyApart\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
 	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\x8d\b\n" +

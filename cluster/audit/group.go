@@ -205,6 +205,9 @@ func (g *group) expired(r *row, a, b *rowReader) bool {
 	if err != nil {
 		return false
 	}
+	if parsed.Sort == "reply" {
+		return true // it expires with its session, whose row has the time
+	}
 	switch v := parsed.Value.(type) {
 	case *messages.SessionRow:
 		return !parsed.Stream && v.GetTouched() < g.log.time-2*g.ttl

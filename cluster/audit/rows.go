@@ -28,6 +28,8 @@ func (r *row) String() string {
 		return err.Error()
 	case p.Sort == "session":
 		return fmt.Sprintf("the session %x", p.Client)
+	case p.Sort == "reply":
+		return fmt.Sprintf("a reply of the session %x", p.Client)
 	case p.Kind != "" && p.Name != "":
 		return fmt.Sprintf("the %s %s of %s/%s", p.Sort, p.Name, p.Kind, p.Key)
 	case p.Kind != "":

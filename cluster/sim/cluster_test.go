@@ -42,7 +42,6 @@ func swarm(seed uint64) Config {
 
 func TestCalmCluster(t *testing.T) {
 	testkit.Slow(t)
-	// Odd values can make a reply too large to be stored, and a client's duplicate then has an unknown outcome.
 	cfg := testFlags.Apply(Config{Behaviors: both(), Duration: time.Minute, SimpleRequests: true})
 	r := Test(t, cfg, nil)
 	t.Log(r)

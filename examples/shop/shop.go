@@ -10,7 +10,7 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/shop/shoppb"
 )
 
-// These limits keep a cart below 4 KiB, the size up to which a retry gets the stored reply.
+// These limits keep a cart small, because each command stores it as its reply.
 const (
 	productsMax     = 40
 	productBytesMax = 64

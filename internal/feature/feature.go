@@ -78,6 +78,7 @@ var (
 	LocalSends         = add(6, "sends that share their sender's commit")
 
 	ContinuedTimers = add(7, "repeating timers that continue when a turn sets them again")
+	LargeReplies    = add(7, "stored replies above 4 KiB")
 )
 
 // A Feature is something that a cluster may use from a feature level on.

@@ -21,6 +21,7 @@ var rules = map[string]func(*conversion, *messages.Row, *rows.Parsed) error{
 	"index":       func(*conversion, *messages.Row, *rows.Parsed) error { return nil }, // see target.finish
 	"index entry": (*conversion).indexEntry,
 	"session":     (*conversion).session,
+	"reply":       (*conversion).reply,
 	"send":        (*conversion).send,
 	"work":        (*conversion).task,
 	"event":       (*conversion).event,
@@ -184,6 +185,16 @@ func (c *conversion) indexEntry(row *messages.Row, p *rows.Parsed) error {
 		return err
 	}
 	return t.add(row)
+}
+
+// reply copies a large reply to all partitions that get its session.
+func (c *conversion) reply(row *messages.Row, _ *rows.Parsed) error {
+	for _, t := range c.near {
+		if err := t.add(row); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {

@@ -2,6 +2,7 @@ package repartition
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -157,6 +158,29 @@ func TestSessionsReachTheirActors(t *testing.T) {
 	if _, report := m.convert(t, 1); report.ClosedSessions != 1 {
 		t.Errorf("one session in two merged partitions: %+v", report)
 	}
+}
+
+func TestLargeRepliesFollowTheirSessions(t *testing.T) {
+	eachCount(t, func(t *testing.T, from, to uint32) {
+		m := newMemory(from)
+		for i := range 20 {
+			p := m.of(actor(i))
+			client := actor(i).Key
+			m.put(p, rows.Key(0, protocol.ReplyKey(client, 0, 0)), &messages.Answer{Reply: []byte("any bytes")})
+			m.put(p, rows.SessionKey(0, client), &messages.SessionRow{Answers: []*messages.Answer{{ReplyApart: true}}})
+		}
+		out, _ := m.convert(t, to)
+		clients := map[string]map[uint64][]string{"reply": {}, "session": {}}
+		for sort, byPartition := range clients {
+			out.each(sort, func(p uint64, _ *messages.Row, row *rows.Parsed) { byPartition[p] = append(byPartition[p], row.Client) })
+			for _, list := range byPartition {
+				slices.Sort(list)
+			}
+		}
+		if len(clients["reply"]) == 0 || !maps.EqualFunc(clients["reply"], clients["session"], slices.Equal) {
+			t.Errorf("the replies are not with their sessions: %v", clients)
+		}
+	})
 }
 
 func TestNotesOfOldRejectionsAreDropped(t *testing.T) {

@@ -114,8 +114,8 @@ func replyOf(t *messages.Turn) []byte {
 	sends := t.GetSends()
 	cause := t.GetCause()
 	replyTo := cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo())
-	if len(t.GetReply()) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
-		return t.GetReply()
+	if reply := protocol.ReplyOf(t); len(reply) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
+		return reply
 	}
 	if last := sends[len(sends)-1]; last.GetMethod() == cmp.Or(replyTo, stepEnded) {
 		return last.GetPayload()

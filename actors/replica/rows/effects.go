@@ -158,6 +158,10 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			t.Sample = value
 		case 34<<3 | varint:
 			t.SoleAnswer = number != 0
+		case 35<<3 | varint:
+			t.ReplyApart = number != 0
+		case 36<<3 | varint:
+			t.ReplyIsState = number != 0
 		case 160<<3 | length:
 			return d.prepared(value, t)
 		case 161<<3 | varint:

@@ -30,6 +30,7 @@ import (
 //	0x04 space 'i' kind 0 id                    messages.IndexRow
 //	0x04 space 'x' kind 0 id values 0 key       empty: an entry of an index
 //	0x04 space 'd' client                       messages.SessionRow
+//	0x04 space 'a' client sequence digest       a large reply of that session
 //	0x04 space 'b' kind 0 key 0 bucket 0 entry  one entry of a bucket: its value
 //	0x04 space 'm' kind 0 key 0 name            messages.TimerChange: a timer
 //	0x04 space 'u' due kind 0 key 0 name        empty: a timer is due then
@@ -64,6 +65,7 @@ const (
 	rowTask    = 'k'
 	rowEvent   = 'e'
 	rowChange  = protocol.ChangeRow
+	rowReply   = protocol.ReplyRow
 
 	rowPrepared = protocol.PreparedRow
 )

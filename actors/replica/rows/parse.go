@@ -9,18 +9,19 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Parsed is a decoded row of a partition.
 type Parsed struct {
-	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event", "change", "prepared",
+	// Sort is "actor", "session", "reply", "bucket", "timer", "due", "send", "work", "event", "change", "prepared",
 	// "index" or "index entry". The last two have the index's ID as Number; an index has
 	// its kind as Name.
 	Sort string
 	// Kind and Key name the actor, if the row belongs to one; Name is the name of a bucket or a timer.
 	Kind, Key, Name string
-	// Client names a session; Stream is set if it is the session of the sends from Source.
+	// Client names a session, or that of a reply; Stream is set if it is the session of the sends from Source.
 	Client string
 	Stream bool
 	Source uint64
@@ -30,7 +31,7 @@ type Parsed struct {
 	At  *messages.EventPosition
 	Due int64
 	// Value is the row's message: messages.ActorRow, SessionRow, TimerChange, Send,
-	// Work, EventRow, Change, PreparedTurn or IndexRow; nil for entries of buckets and indexes, and for a due row.
+	// Work, EventRow, Change, PreparedTurn or IndexRow; nil for entries of buckets and indexes, for a reply, and for a due row.
 	Value proto.Message
 }
 
@@ -85,6 +86,13 @@ func parseKey(rowType byte, key []byte) (*Parsed, error) {
 		return p, p.names(string(key[8:]), &p.Name)
 	case rowChange:
 		p.Sort, p.Value = "change", &messages.Change{}
+		return p, nil
+	case rowReply:
+		client, ok := protocol.ClientOfReply(key)
+		if !ok {
+			return nil, errors.New("it is too short")
+		}
+		p.Sort, p.Client = "reply", client
 		return p, nil
 	case rowSession:
 		p.Sort, p.Value, p.Client = "session", &messages.SessionRow{}, string(key)

@@ -71,7 +71,8 @@ func TestApplicationHasEveryEffect(t *testing.T) {
 var rowFeatures = map[string]string{
 	"rowActor":      "command",
 	"rowBucket":     "command",
-	"rowSession":    "large reply",
+	"rowSession":    "command",
+	"rowReply":      "large reply",
 	"rowIndex":      "index",
 	"rowIndexEntry": "index",
 	"rowTimer":      "timer",

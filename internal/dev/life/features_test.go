@@ -103,8 +103,8 @@ func depositOverHTTP(u *use) error {
 	return err
 }
 
-// echoBytes is just below the largest reply that a partition stores for retries.
-const echoBytes = 4000
+// echoBytes is just above the largest reply that stays in its session's row.
+const echoBytes = 4200
 
 func echo(u *use) error {
 	_, err := u.call(app.Echo, u.account(), &pb.Job{Amount: echoBytes})

@@ -41,6 +41,7 @@ var rowKinds = map[string]rowKind{
 	"rowIndex":      {"index", "IndexRow"},
 	"rowIndexEntry": {"index entry", ""},
 	"rowPrepared":   {"prepared", "PreparedTurn"},
+	"rowReply":      {"reply", ""},
 	"rowSend":       {"send", "Send"},
 	"rowSession":    {"session", "SessionRow"},
 	"rowTask":       {"work", "Work"},

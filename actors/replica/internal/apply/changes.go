@@ -34,6 +34,8 @@ type changes struct {
 	newSends map[sendNumber]newSend
 	// soleAnswers has the encoded rows of further changed sessions; see sole_answers.go.
 	soleAnswers map[string][]byte
+	// replies has the rows of the replies that the changed sessions have, or had, apart; see replies.go.
+	replies map[string]replyRow
 	// lostSessions are the changed sessions whose rows are damaged.
 	lostSessions map[string]bool
 	// lastSession is the session of the newest turn: the next turn often has the same client.
@@ -88,6 +90,9 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	} else if t.GetRequest() != nil {
 		if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
 			a.Actor = unknownActor
+		}
+		if t.ReplyApart {
+			c.addReply(t)
 		}
 	}
 	if Erases(t) {
@@ -152,7 +157,7 @@ func (c *changes) before(id actors.ActorID) (*messages.ActorRow, bool) {
 }
 
 func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
-	limit := c.env.Cfg.Limits.StoredReplyBytes
+	limit := InlineReplyMax(&c.env.Cfg.Limits)
 	if s := c.lastSession; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.expired(&c.env.Cfg.Limits, time) {
 		return s.addReusing(t, time, index, limit)
 	}
@@ -164,6 +169,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 		var err error
 		s, err = c.pt.StoredSession(client)
 		if s != nil {
+			c.noteReplies(s)
 			// The stored row predates the erasures of this write, and sessionPass skips the sessions that changed.
 			s.Erase(&c.erased)
 		} else if err != nil {
@@ -254,6 +260,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
 	c.pt.changedActors, c.pt.changedRows = len(c.states), len(c.ops.points)
 	ops = c.appendSessions(ops)
+	c.finishReplies()
 	c.finishTasks()
 	c.finishPrepared()
 	return c.ops.appendPoints(ops)

@@ -219,7 +219,7 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 		switch {
 		case (p.Sort == "timer" || p.Sort == "due") && protocol.IsScheduleTimer(p.Name):
 			return nil
-		case p.Sort == "session":
+		case p.Sort == "session" || p.Sort == "reply":
 			what = "answers to earlier requests"
 		case p.Key == "":
 			what = "a row of type " + p.Sort

@@ -68,6 +68,9 @@ func (g *groupChanges) replace(r *Replacement) (ops []rows.Op) {
 		for i, key := range part.GetKeys() {
 			ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.Key(c.space, key), Value: part.GetValues()[i]})
 		}
+		if d.Overlaps(rows.SessionSpan(c.space)) {
+			ops = append(ops, c.removeOrphanedReplies(d, part)...)
+		}
 		if d.Overlaps(rows.EventSpan(c.space)) {
 			ops = append(ops, c.adoptExpiry(r.Applied))
 		}

@@ -215,6 +215,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.states)
 	clear(c.sessions)
 	clear(c.soleAnswers)
+	clear(c.replies)
 	clear(c.tasks)
 	clear(c.prepared)
 	clear(c.newSends)
@@ -242,6 +243,7 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 // An idempotency key belongs to one actor, so its newest use counts. Numbered requests of two partitions can't
 // be told apart: all their numbers count as confirmed, so that no retry runs.
 func (c *changes) mergeSession(s *Session) *Session {
+	c.noteReplies(s)
 	c.decodeSession(s.Client)
 	other := c.sessions[s.Client]
 	if other == nil {
@@ -249,6 +251,8 @@ func (c *changes) mergeSession(s *Session) *Session {
 		other, err = c.pt.StoredSession(s.Client)
 		if err != nil {
 			c.loseSession(s.Client)
+		} else if other != nil {
+			c.noteReplies(other)
 		}
 	}
 	switch {

@@ -33,7 +33,7 @@ type Session struct {
 	replyBytes int
 }
 
-// sessionBytesMax limits the stored replies of one session. A session is one row, which has to fit into
+// sessionBytesMax limits the replies in a session's row, which has to fit into
 // a piece of a snapshot even if its client never confirms an answer.
 const sessionBytesMax = 8 << 20
 
@@ -51,6 +51,8 @@ type Answer struct {
 	Digest, Content uint64
 	// Dropped is set if the reply was too large to be stored.
 	Dropped bool
+	// Apart is set if the reply has a row of its own, and is not in Reply; see replies.go.
+	Apart bool
 	// Fenced is set if the request did not run and never will.
 	Fenced bool
 	// Erased is set if an erasure has removed the reply and the digests.
@@ -69,7 +71,7 @@ func (a *Answer) bytes() int { return len(a.Reply) + len(a.Rejection.GetMessage(
 func (a *Answer) fill(m *messages.Answer) *messages.Answer {
 	*m = messages.Answer{
 		Sequence: a.Sequence, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
-		ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased,
+		ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased, ReplyApart: a.Apart,
 	}
 	return m
 }
@@ -99,7 +101,7 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 		known := &Answer{
 			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(), Rejection: a.GetRejection(),
 			Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
-			Method: a.GetMethod(), Actor: a.GetActor(), Erased: a.GetErased(),
+			Method: a.GetMethod(), Actor: a.GetActor(), Erased: a.GetErased(), Apart: a.GetReplyApart(),
 		}
 		s.Answers.Add(a.GetSequence(), known)
 		s.replyBytes += known.bytes()
@@ -137,6 +139,8 @@ func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, r
 	s.forget(a.Sequence)
 	if IsClusterSession(s.Client) {
 		a.Reply = nil // never requested
+	} else if t.GetReplyApart() {
+		a.Reply, a.Apart = nil, true
 	} else if len(a.Reply) > replyMax || s.replyBytes+a.bytes() > sessionBytesMax {
 		a.Reply, a.Dropped = nil, true
 		if a.Rejection != nil { // programs need the code

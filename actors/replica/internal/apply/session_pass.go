@@ -55,13 +55,13 @@ func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 		if discarded || (!sweep && !erases) {
 			continue
 		}
-		err := g.of(uint32(p.offset)).scanSessions(p.from, sweep, func(op rows.Op) error {
+		err := g.of(uint32(p.offset)).scanSessions(p.from, sweep, func(op rows.Op, replies []rows.Op) error {
 			if size >= limit {
 				p.from = op.Key
 				return rows.ErrStop
 			}
-			ahead = append(ahead, op)
-			size += sizeOf(op)
+			ahead = append(append(ahead, op), replies...)
+			size += sizeOf(op) + sizeOf(replies...)
 			return nil
 		})
 		if errors.Is(err, rows.ErrStop) {
@@ -76,8 +76,9 @@ func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 	return nil
 }
 
-// scanSessions visits the operations on the stored sessions that the entries don't use. from may be nil.
-func (c *changes) scanSessions(from []byte, sweep bool, visit func(rows.Op) error) error {
+// scanSessions visits the operations on the stored sessions that the entries don't use, each with the deletions of its
+// replies. from may be nil.
+func (c *changes) scanSessions(from []byte, sweep bool, visit func(op rows.Op, replies []rows.Op) error) error {
 	prefix, to := rows.SessionSpan(c.space)
 	if from == nil {
 		from = prefix
@@ -87,18 +88,22 @@ func (c *changes) scanSessions(from []byte, sweep bool, visit func(rows.Op) erro
 	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
 	return c.scanReadable(from, to, func(key, value []byte) error {
 		client := string(key[len(prefix):])
-		if c.sessions[client] != nil || c.soleAnswers[client] != nil {
-			return nil
-		}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("session", key, err)
 		}
+		if c.sessions[client] != nil || c.soleAnswers[client] != nil {
+			// A sole answer replaces this row unread. Its master may have swept or erased the row's replies already.
+			if slices.ContainsFunc(row.GetAnswers(), (*messages.Answer).GetReplyApart) {
+				c.noteReplies(sessionOf(client, row))
+			}
+			return nil
+		}
 		if sweep && !IsClusterSession(client) && row.GetTouched() < before {
-			return visit(rows.Op{Kind: rows.Delete, Key: bytes.Clone(key)})
+			return visit(rows.Op{Kind: rows.Delete, Key: bytes.Clone(key)}, c.removedReplies(client, row, nil))
 		}
 		if slices.ContainsFunc(row.GetAnswers(), isErased) {
 			if s := sessionOf(client, row); s.Erase(&c.erased) {
-				return visit(rows.PutMessage(bytes.Clone(key), s.row()))
+				return visit(rows.PutMessage(bytes.Clone(key), s.row()), c.removedReplies(client, row, s))
 			}
 		}
 		return nil

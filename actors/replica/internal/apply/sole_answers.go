@@ -25,7 +25,7 @@ type soleAnswer struct {
 func (c *changes) replaceSession(t *messages.Turn, index uint64) {
 	sole := &c.group.sole
 	s := NewSession(string(t.GetRequest().GetClient()))
-	a := s.addAs(&sole.answer, t, c.group.sessionTime(), index, c.env.Cfg.Limits.StoredReplyBytes)
+	a := s.addAs(&sole.answer, t, c.group.sessionTime(), index, InlineReplyMax(&c.env.Cfg.Limits))
 	sole.row.Touched, sole.row.LowWater = s.Touched, s.LowWater
 	sole.row.Answers = append(sole.row.Answers[:0], a.fill(&sole.stored))
 	value := rows.PutMessage(nil, &sole.row).Value

@@ -3,10 +3,12 @@ package master
 import (
 	"fmt"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
@@ -82,7 +84,7 @@ func (d *dedup) check(t *turn) bool {
 	s.seen = s.seen || id.GetSequence() != 0
 	s.RaiseLowWater(id.GetLowWater())
 	if a := s.Answers.Get(id.GetSequence()); a != nil {
-		d.replay(t, d.sessions.left(t.pt, a), id != t.req.Call.GetRequest())
+		d.replay(t, s.Client, d.sessions.left(t.pt, a), id != t.req.Call.GetRequest())
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
@@ -131,10 +133,15 @@ func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 }
 
 // replay repeats the stored answer, but not before the original is committed.
-func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
+func (d *dedup) replay(t *turn, client string, a *apply.Answer, byAlias bool) {
 	// Fences and erased answers have no digest to compare.
 	if !a.Fenced && !a.Erased && !t.repeats(a.Digest, a.Content) {
 		d.reads.answerError(t, conflict())
+		return
+	}
+	a, err := d.withReply(t.pt, client, a)
+	if err != nil {
+		d.ledger.answer(t.req, actors.ToReply(rows.ReadError(err)))
 		return
 	}
 	reply := d.replyOf(a)
@@ -146,6 +153,22 @@ func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 		return
 	}
 	d.ledger.answer(t.req, reply)
+}
+
+// withReply returns an answer with its reply. The master's sessions don't keep a reply that is stored apart.
+func (d *dedup) withReply(pt *apply.Partition, client string, a *apply.Answer) (*apply.Answer, error) {
+	if !a.Apart {
+		return a, nil
+	}
+	whole := *a
+	var err error
+	if a.Batch != 0 {
+		whole.Reply = a.ReplyIn(d.pipeline.batch(a.Batch).entry, client)
+	} else {
+		whole.Reply, err = pt.ReplyApart(client, a)
+	}
+	whole.Dropped = whole.Reply == nil // its session has expired, but is still in memory
+	return &whole, err
 }
 
 func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {

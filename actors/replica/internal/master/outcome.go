@@ -72,7 +72,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	}
 	if a != nil {
 		if a.Batch == 0 {
-			d.sendOutcome(req, d.sessions.left(pt, a))
+			d.sendOutcome(req, pt, s.Client, d.sessions.left(pt, a))
 		}
 		return a.Batch == 0
 	}
@@ -124,7 +124,12 @@ func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) (*appl
 }
 
 // sendOutcome returns a committed outcome.
-func (d *dedup) sendOutcome(req *call.Request, a *apply.Answer) {
+func (d *dedup) sendOutcome(req *call.Request, pt *apply.Partition, client string, a *apply.Answer) {
+	a, err := d.withReply(pt, client, a)
+	if err != nil {
+		d.ledger.answer(req, actors.ToReply(rows.ReadError(err)))
+		return
+	}
 	out := &messages.OutcomeOf{
 		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.Reply, ReplyDropped: a.Dropped, Index: a.Index,
 		Method: a.Method,

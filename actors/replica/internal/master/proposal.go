@@ -92,7 +92,9 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	b = appendNumber(b, 31, uint64(t.Offset))
 	b = appendBytes(b, 32, t.Asked)
 	b = appendBytes(b, 33, t.Sample)
-	return size.fill(appendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer)))
+	b = appendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer))
+	b = appendNumber(b, 35, protowire.EncodeBool(t.ReplyApart))
+	return size.fill(appendNumber(b, 36, protowire.EncodeBool(t.ReplyIsState)))
 }
 
 // length is the space for a message's length, from one offset to another.

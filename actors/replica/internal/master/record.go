@@ -1,6 +1,7 @@
 package master
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"math"
@@ -227,8 +228,11 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		e.Content = t.storedContent()
 		s := t.session
 		t.leaveSession()
+		if rc.sessions.storesApart(s, len(e.GetReply())) {
+			size += markLargeReply(e, done)
+		}
 		rc.sessions.addUncommitted(s, e, b)
-		e.SoleAnswer = rc.sessions.hasOnly(s, e.GetRequest())
+		e.SoleAnswer = !e.ReplyApart && rc.sessions.hasOnly(s, e.GetRequest())
 	}
 	rc.pipeline.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)
@@ -243,6 +247,19 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		b.replies = append(b.replies, heldReply{again, cloneReply(reply)})
 	}
 	rc.closeIfFull()
+}
+
+// markLargeReply makes a turn store its reply in a row of its own, and returns how many bytes that adds to the turn's state.
+// If the reply equals the new state, the turn has those bytes only once, and both rows point to them.
+func markLargeReply(e *messages.Turn, done *actors.Effects) int {
+	e.ReplyApart = true
+	if !done.Changed || !bytes.Equal(e.GetReply(), done.State) {
+		return 0
+	}
+	logged := len(e.GetState().GetWhole()) + len(e.GetState().GetDelta().GetMiddle())
+	e.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: done.State}}
+	e.Reply, e.ReplyIsState = nil, true
+	return len(done.State) - logged
 }
 
 // appendUnanswered adds a turn without effects and without an answer to the open entry.

@@ -33,6 +33,8 @@ type session struct {
 	// seen is set once this master has admitted a numbered request of the session. reused is set by each use but the
 	// first, and spares the session one eviction.
 	seen, reused bool
+	// replacesReply is set if the session's expired row has a reply apart, which replicas find only by reading that row.
+	replacesReply bool
 	// weight is the session's part of sessions.bytes.
 	weight int
 	// changed points to the log index of the newest change, which is 0 until the change is proposed. It is nil
@@ -75,11 +77,13 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	if err != nil {
 		return &session{unreadable: err}
 	}
+	s = &session{offset: offset}
 	// The row outlasts its session until a sweep, so its age decides.
 	if stored == nil || (!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL) {
+		s.replacesReply = stored != nil && stored.HasReplyApart()
 		stored = apply.NewSession(string(client))
 	}
-	s = &session{Session: *stored, offset: offset}
+	s.Session = *stored
 	ss.byID[sessionID{offset, s.Client}] = s
 	ss.fresh = append(ss.fresh, s)
 	ss.weigh(s)
@@ -88,7 +92,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 
 // add stores the answer of a turn. index points to the index of the turn's entry.
 func (ss *sessions) add(s *session, t *messages.Turn, index *uint64) *apply.Answer {
-	a := s.Add(t, ss.clock.SessionTime(), *index, ss.env.Cfg.Limits.StoredReplyBytes)
+	a := s.Add(t, ss.clock.SessionTime(), *index, apply.InlineReplyMax(&ss.env.Cfg.Limits))
 	s.changed = index
 	ss.weigh(s)
 	return a
@@ -101,10 +105,19 @@ func (ss *sessions) addUncommitted(s *session, t *messages.Turn, b *batch) {
 	b.answers = append(b.answers, a)
 }
 
+// storesApart returns messages.Turn.reply_apart for a reply of some bytes.
+func (ss *sessions) storesApart(s *session, bytes int) bool {
+	if bytes == 0 || s.HasRoomFor(bytes) || apply.IsClusterSession(s.Client) {
+		return false
+	}
+	limit := ss.env.Cfg.Limits.StoredReplyBytes
+	return (limit == 0 || bytes <= limit) && ss.env.Writes(feature.LargeReplies)
+}
+
 // hasOnly returns messages.Turn.sole_answer for the request that was just added. It is false for the numbered requests of
 // clients, because replicas read such a session once for many turns.
 func (ss *sessions) hasOnly(s *session, id *messages.RequestID) bool {
-	if id.GetSequence() != 0 && !apply.IsClusterSession(s.Client) {
+	if s.replacesReply || (id.GetSequence() != 0 && !apply.IsClusterSession(s.Client)) {
 		return false
 	}
 	sole := (s.Answers.Count == 1 || ss.env.Planted("sole-answer-of-many")) && s.Answers.Get(id.GetSequence()) != nil

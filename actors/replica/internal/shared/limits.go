@@ -87,7 +87,8 @@ type Limits struct {
 	// Default 0: fewer writes to the disk.
 	KeptLogBytes int
 	// StoredReplyBytes limits the replies stored for retries; a retry of a request with a
-	// larger one learns that it was done, without the reply. Default 4 KiB.
+	// larger one learns that it was done, without the reply. Default 0: all are stored, or
+	// those of up to 4 KiB below feature level 7.
 	StoredReplyBytes int
 	// SessionTTL is the minimum lifetime of an idle session, in nanoseconds of time
 	// measured by masters: a clock that jumps ends none. Default one hour.
@@ -230,7 +231,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.LogBytes, 1<<20)
 	set(&l.LogBytesMax, 16<<20)
 	set(&l.KeptLogBytes, 0)
-	set(&l.StoredReplyBytes, 4<<10)
+	set(&l.StoredReplyBytes, 0)
 	set(&l.SessionTTL, int64(3600e9))
 	set(&l.EventTTL, int64(24*3600e9))
 	set(&l.EventsKept, 100_000)

@@ -320,6 +320,9 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 		l.World.Violate("entries can be read", "entry %d of partition %d: %v", e.Index, e.Partition, err)
 		return
 	}
+	for _, t := range m.GetTurns() {
+		t.Reply = protocol.ReplyOf(t)
+	}
 	if m.GetTerm() != e.Term {
 		l.World.Reached(ProbeVoid)
 		return

@@ -31,6 +31,8 @@ const (
 	rowPrepared = protocol.PreparedRow
 )
 
+const rowSession = 'd'
+
 // expectedRows derives the rows of a partition from its entries.
 func (l *Log) expectedRows(partition uint64) map[string][]byte {
 	rows := map[string][]byte{}
@@ -77,11 +79,32 @@ func (l *Log) CompareRows(partition, applied uint64, rows map[string][]byte) str
 	if applied == 0 || applied != l.LastIndex(partition) || partition == 0 {
 		return ""
 	}
+	if problem := compareReplies(rows); problem != "" {
+		return problem
+	}
 	rows = maps.Clone(rows)
 	maps.DeleteFunc(rows, func(key string, _ []byte) bool {
 		return !bytes.ContainsRune([]byte{rowActor, rowBucket, rowTimer, rowDue, rowSend, rowTask, rowPrepared}, rune(key[0]))
 	})
 	return Difference(l.expectedRows(partition), rows)
+}
+
+// compareReplies describes a large reply that has no answer, or an answer that lacks its large reply; "" if there is none.
+func compareReplies(rows map[string][]byte) string {
+	want, got := map[string][]byte{}, map[string][]byte{}
+	for key, value := range rows {
+		if key[0] == protocol.ReplyRow {
+			got[key] = nil
+		}
+		if session := (&messages.SessionRow{}); key[0] == rowSession && proto.Unmarshal(value, session) == nil {
+			for _, a := range session.GetAnswers() {
+				if a.GetReplyApart() {
+					want[string(protocol.ReplyKey(key[1:], a.GetSequence(), a.GetDigest()))] = nil
+				}
+			}
+		}
+	}
+	return Difference(want, got)
 }
 
 // actorRows derives the rows of one actor from its turns.
