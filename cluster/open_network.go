@@ -53,7 +53,7 @@ func (p *parts) openGossip(o *opening) (err error) {
 	p.gossip, err = gossip.Start(gossip.Config{
 		NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), ClusterID: p.store.ClusterID,
 		Bind: p.cfg.GossipListen, Advertise: cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise), Join: p.cfg.Join, Keys: p.cfg.GossipKeys,
-		Clock: p.faults.Clock(), Probed: o.clusterTime.Probed, Known: p.members.Known,
+		Clock: p.faults.Clock(), Probed: o.clusterTime.Probed, Known: p.members.Known, MetCluster: p.otherClusters.Met,
 		Intercept: p.faults.InterceptGossip(p.members.NamesOf), Notify: p.members.GossipEvent, Logger: p.logger,
 		Meta: gossip.Meta{
 			APIAddress: p.self.GetApiAddress(), PeerAddress: p.self.GetPeerAddress(),

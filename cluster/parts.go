@@ -69,6 +69,8 @@ type parts struct {
 	relay   *presence.Relay
 	gossip  *gossip.Gossip
 	keyring *keyring.Node
+	// otherClusters are those that gossip has met.
+	otherClusters status.OtherClusters
 
 	workers      *runner.Workers
 	crashFiles   *crashfile.Files

@@ -69,7 +69,7 @@ func ReadJoined(o Options, t *Token) (*Joined, error) {
 	}
 	if o.Name != "" && o.Name != j.Name {
 		return nil, fmt.Errorf("this node joined as %s, and its certificate is for that name: "+
-			"remove --name, or use an empty --data-dir for another node", j.Name)
+			"remove --name, or use another --data-dir for a new node", j.Name)
 	}
 	if t.ID == j.TokenID || t.CAHash == j.CAHash {
 		return j, nil
@@ -79,7 +79,8 @@ func ReadJoined(o Options, t *Token) (*Joined, error) {
 		return nil, err
 	}
 	if rootWith(roots, t.CAHash) == nil {
-		return nil, errors.New("this node belongs to another cluster than the join token; use an empty --data-dir to join that one")
+		return nil, errors.New("this node belongs to another cluster than the join token; " +
+			"keep its directory, and use another --data-dir to join that cluster")
 	}
 	return j, nil
 }

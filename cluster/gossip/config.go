@@ -47,6 +47,9 @@ type Config struct {
 	// Probed, if set, receives the other member's clock at a join and at each answered probe.
 	// It is called from any goroutine and must not block.
 	Probed func(nodeID string, clock int64)
+	// MetCluster, if set, receives the ID of another cluster whenever one of its nodes is met. The address is that node's
+	// host:port, or only its host if it made the connection. It is called from any goroutine and must not block.
+	MetCluster func(clusterID, address string)
 
 	// Intercept injects faults. It is called, from any goroutine, before each packet and
 	// each stream to an address, host:port. Drop loses the packet or fails the stream;
@@ -135,6 +138,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Notify == nil {
 		c.Notify = func(Event) {}
+	}
+	if c.MetCluster == nil {
+		c.MetCluster = func(string, string) {}
 	}
 	if c.Clock == nil {
 		c.Clock = func() int64 { return time.Now().UnixNano() }

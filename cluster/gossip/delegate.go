@@ -79,6 +79,7 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	}
 	ours := d.g.config.ClusterID()
 	if ours != "" && r.ClusterID != "" && r.ClusterID != ours {
+		d.g.config.MetCluster(r.ClusterID, r.GossipAddress)
 		return fmt.Errorf("%w: %s belongs to %s and this node to %s", ErrOtherCluster, r.Name, r.ClusterID, ours)
 	}
 	return d.g.checkCapacity(r.NodeID)

@@ -61,7 +61,7 @@ func (g *Gossip) checkRival(rival *messages.Member) error {
 
 func copiedError(m, self *Member) error {
 	return fmt.Errorf("%w: node %s also runs at %s (boot %d, this is boot %d): "+
-		"one data directory is a copy of the other; give this node an empty one",
+		"one data directory is a copy of the other; keep both, and start one of the nodes with another, empty --data-dir",
 		ErrNodeIDTaken, m.NodeID, m.GossipAddress, m.Boot, self.Boot)
 }
 

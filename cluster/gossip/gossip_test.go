@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func TestNodesFindEachOther(t *testing.T) {
@@ -217,6 +218,30 @@ func TestOtherClusterIsRefused(t *testing.T) {
 	n3.start(t, c3)
 	until(t, "n3 knows all", func() bool { return n3.sees("n1", "n2", "n3") })
 	until(t, "both know n3", func() bool { return n1.sees("n1", "n3") && n2.sees("n2", "n3") })
+}
+
+// Earlier releases end their refusal with advice that would destroy the dialer's data.
+func TestRefusalOfEarlierReleaseIsNotRepeated(t *testing.T) {
+	ours, theirs := net.Pipe()
+	defer ours.Close()
+	go func() {
+		defer theirs.Close()
+		_ = readMessage(theirs, &messages.GossipHello{})
+		_ = writeMessage(theirs, &messages.GossipVerdict{
+			Code: messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER,
+			Reason: "it belongs to cluster c1, and the joining node to cluster c2; check --join, " +
+				"or start the joining node with an empty data directory",
+		})
+	}()
+	var met string
+	s := &streams{
+		timeout: time.Minute, self: func() record { return record{} }, clusterID: func() string { return "c2" },
+		metCluster: func(id, address string) { met = id + " at " + address },
+	}
+	err := s.introduce(ours, "n1:7422")
+	if !errors.Is(err, ErrOtherCluster) || strings.Contains(err.Error(), "empty") || met != "c1 at n1:7422" {
+		t.Errorf("met %q, with the error %v", met, err)
+	}
 }
 
 func TestKeyMismatch(t *testing.T) {

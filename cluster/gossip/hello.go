@@ -19,6 +19,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -94,13 +96,18 @@ func (s *streams) introduce(conn net.Conn, address string) error {
 		return err
 	}
 	kind := map[messages.GossipVerdictCode]error{
-		messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_KEY:     ErrKeyMismatch,
-		messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER: ErrOtherCluster,
-		messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_SELF:    errSelf,
+		messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_KEY:  ErrKeyMismatch,
+		messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_SELF: errSelf,
 	}[verdict.GetCode()]
 	switch {
 	case verdict.GetCode() == messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_WELCOME:
 		return s.checkRival(verdict.GetRival())
+	case verdict.GetCode() == messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER:
+		// The reason is not repeated, because earlier releases advise in it to empty this node's directory.
+		_, rest, _ := errtext.BelongsToCluster.Cut(verdict.GetReason())
+		theirs, _, _ := strings.Cut(strings.TrimSpace(rest), ",")
+		s.metCluster(theirs, address)
+		return fmt.Errorf("%w with %s: %s", ErrOtherCluster, address, clusterReason(theirs, s.clusterID()))
 	case kind == nil:
 		return fmt.Errorf("gossip with %s refused: %.300q", address, verdict.GetReason())
 	}
@@ -121,6 +128,9 @@ func (s *streams) accept(conn net.Conn) {
 	verdict, err := s.check(hello)
 	if err == nil {
 		verdict.Rival = s.rivalOf(hello)
+	} else if errors.Is(err, ErrOtherCluster) {
+		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
+		s.metCluster(hello.GetClusterId(), host)
 	}
 	if werr := writeMessage(conn, verdict); err != nil || werr != nil {
 		conn.Close()
@@ -148,9 +158,7 @@ func (s *streams) check(h *messages.GossipHello) (*messages.GossipVerdict, error
 	case !s.proven(h):
 		return verdict(messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_KEY, ErrKeyMismatch, s.keyReason(h))
 	case ours != "" && h.GetClusterId() != "" && h.GetClusterId() != ours:
-		return verdict(messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER, ErrOtherCluster,
-			fmt.Sprintf("it belongs to cluster %s, and the joining node to cluster %.64s; check --join, "+
-				"or start the joining node with an empty data directory", ours, h.GetClusterId()))
+		return verdict(messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER, ErrOtherCluster, clusterReason(ours, h.GetClusterId()))
 	}
 	return &messages.GossipVerdict{Code: messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_WELCOME}, nil
 }
@@ -161,6 +169,12 @@ func verdict(code messages.GossipVerdictCode, kind error, reason string) (*messa
 		err = fmt.Errorf("%w: %s", kind, reason)
 	}
 	return &messages.GossipVerdict{Code: code, Reason: reason}, err
+}
+
+// clusterReason does not say which node must give way: the one that dials may have the only copy of the data.
+func clusterReason(accepter, dialer string) string {
+	return fmt.Sprintf("%s %.64s, and the joining node to cluster %.64s; keep the data directories of both, "+
+		"and see 'ringmaster explain %s'", errtext.BelongsToCluster, accepter, dialer, apitypes.ErrorIDOtherCluster)
 }
 
 func (s *streams) keyReason(h *messages.GossipHello) string {

@@ -41,6 +41,8 @@ type streams struct {
 	timeout   time.Duration
 	// refused is called for streams that were refused here.
 	refused func(from string, err error)
+	// metCluster is Config.MetCluster.
+	metCluster func(clusterID, address string)
 	// self is this node's own record. rivalOf returns another process with the node ID of the
 	// sender of a hello. checkRival checks the rival that another node reported.
 	self       func() record

@@ -179,7 +179,7 @@ func checkOtherConnections(h, present *messages.LinkHello) *refusal {
 	case h.GetBoot() == present.GetBoot():
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_DUPLICATE_NODE,
 			"two processes run as node %s: one data directory is a copy of the other; "+
-				"stop one of them and start it with an empty directory",
+				"stop the one that runs on the copy, and keep both directories",
 			label(h))
 	}
 	return nil

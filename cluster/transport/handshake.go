@@ -202,12 +202,12 @@ func (t *Transport) checkPeer(h *messages.LinkHello) *refusal {
 	case h.GetNodeId() == t.config.NodeID:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_DUPLICATE_NODE,
 			"two processes run as node %s: one data directory is a copy of the other; "+
-				"stop one of them and start it with an empty directory",
+				"stop the one that runs on the copy, and keep both directories",
 			label(h))
 	case ours != "" && theirs != "" && ours != theirs:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_CLUSTER,
 			"node %s belongs to cluster %s, and this node, %s, to cluster %s; "+
-				"check the addresses, or start the joining node with an empty data directory",
+				"check the addresses, and keep the data directories of both",
 			label(h), theirs, t.config.NodeID, ours)
 	}
 	return nil

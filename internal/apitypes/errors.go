@@ -144,8 +144,9 @@ var entries = []ErrorInfo{
 		"The identity of a node is stored in its data directory. This directory is a copy of one that another process uses. " +
 			"Two nodes with one identity could vote twice, so the one that started last stops.",
 		[]string{
-			"keep the running node and delete this copy of its directory",
-			"start this node with an empty --data-dir: it joins as a new node and receives its data",
+			"keep both directories until 'ringmaster status' is HEALTHY: the one that stopped may be the original",
+			"if the copy is the one that runs, stop it, and start the original",
+			"to add a node, start it with another, empty --data-dir: it receives its data from the cluster",
 		},
 	},
 	{
@@ -200,7 +201,8 @@ var entries = []ErrorInfo{
 		[]string{
 			"look for disk errors in the kernel log: dmesg",
 			"restart the node; it catches up",
-			"if it fails again, replace the disk and start with an empty --data-dir",
+			"if it fails again, keep the disk, which may have the only copy of some data; start the node on a new one " +
+				"only while 'ringmaster status' shows a master for every partition",
 		},
 	},
 	{
@@ -214,8 +216,13 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDOtherCluster, "cluster ID mismatch",
-		"The data directory belongs to one cluster, and --join names nodes of another.",
-		[]string{"check --join", "to move the node to the other cluster, start it with an empty --data-dir"},
+		"Nodes of two clusters have met. Either --join names the wrong nodes, or empty nodes formed a second cluster while " +
+			"the first one was down. The clusters have different data, and never merge.",
+		[]string{
+			"keep all data directories: the node that reports this may belong to the cluster that has your data",
+			"if the clusters are meant to be separate, correct --join",
+			"otherwise find out which one has your data, and stop the other one's nodes; see docs/operating/recover.md#two-clusters",
+		},
 	},
 	{
 		ErrorIDDiskNearlyFull, "disk nearly full",

@@ -33,6 +33,8 @@ var (
 	DeployVersion = Phrase{"Deploy one"}
 	// NeedFinalizedUpgrade follows the name of a feature that the cluster's level does not allow.
 	NeedFinalizedUpgrade = Phrase{"need a finalized upgrade"}
+	// BelongsToCluster precedes a node's cluster ID and a comma, when it refuses gossip from another cluster.
+	BelongsToCluster = Phrase{"it belongs to cluster"}
 )
 
 // Phrases in the failure of a turn whose text protobuf refuses. Protobuf does not export that error.

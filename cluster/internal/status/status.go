@@ -45,13 +45,14 @@ type Config struct {
 	Rebalance    string
 	ReplaceAfter time.Duration
 
-	Engine       *node.Node
-	Stats        *Stats
-	Store        Store
-	Gossip       *gossip.Gossip
-	Certificates Certificates
-	Workers      func() apitypes.WorkersStatus
-	Memory       *memory.Governor
+	Engine        *node.Node
+	Stats         *Stats
+	Store         Store
+	Gossip        *gossip.Gossip
+	OtherClusters *OtherClusters
+	Certificates  Certificates
+	Workers       func() apitypes.WorkersStatus
+	Memory        *memory.Governor
 	// Crashes are those of the node's earlier processes. Suspects names the work that may have caused them.
 	Crashes  []crashfile.Crash
 	Suspects func() []string
@@ -212,7 +213,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.LostPartitions = ring.Lost(table)
 	status.LeftoverKinds = r.leftoverKinds(s)
 	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
-		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()))
+		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()), r.cfg.OtherClusters.alerts(s.ClusterID, time.Now()))
 	return status
 }
 

@@ -50,7 +50,7 @@ func (d *dev) openState(hasData bool) error {
 	s.Loading = (!hasData || s.Loading) && (d.seed != "" || d.from != "")
 	d.state = s
 	if d.from != "" && d.from != s.From && (!s.Loading || s.From != "") {
-		return exit.Errorf(exit.Usage, "--from needs a new cluster, but %s has other data; delete it, or use another --data-dir", d.Dir)
+		return exit.Errorf(exit.Usage, "--from needs a new cluster, but %s has other data; use another --data-dir", d.Dir)
 	}
 	if s.Loading && d.seed != "" {
 		if _, err := os.Stat(d.seed); err != nil {

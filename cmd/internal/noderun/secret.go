@@ -166,7 +166,7 @@ func (n *secretNode) provideFiles(ctx context.Context, secret *certdir.Secret, p
 	}
 	if !n.dir.HasKey() {
 		return exit.Errorf(exit.Usage, "%s has no %s, as after a start with --join-token; start the node as before, "+
-			"or delete that directory to use the cluster secret in %s", n.dir.Path, certs.CAKeyFile, n.source)
+			"or move %[1]s away to use the cluster secret in %[3]s", n.dir.Path, certs.CAKeyFile, n.source)
 	}
 	stored, err := n.dir.Secret()
 	if err != nil {
@@ -185,17 +185,17 @@ func (n *secretNode) provideFiles(ctx context.Context, secret *certdir.Secret, p
 func difference(secret, stored *certdir.Secret, dir certdir.Dir) string {
 	switch err := secret.Compare(stored); {
 	case errors.Is(err, certdir.ErrOtherCluster):
-		return fmt.Sprintf("%s: %v; the node uses its files in %s. To join that cluster, use an empty --data-dir",
+		return fmt.Sprintf("%s: %v; the node uses its files in %s. To join that cluster, keep this --data-dir and use another one",
 			secret.Source, err, dir.Path)
 	case errors.Is(err, certdir.ErrNewer):
-		return fmt.Sprintf("%s: %v, which uses its files in %s. If it cannot connect, stop it and delete that directory",
+		return fmt.Sprintf("%s: %v, which uses its files in %s. If it cannot connect, stop it and move %[3]s away",
 			secret.Source, err, dir.Path)
 	case err != nil:
 		return fmt.Sprintf("%s: %v, because the CA was rotated; the node uses its files in %s. New nodes need the secret that '%s' prints",
 			secret.Source, err, dir.Path, printSecret(dir))
 	case !keysFit(keyIDs(secret), keyIDs(stored)):
 		return fmt.Sprintf("%s: %v, because the gossip key was rotated; the node uses its files in %s. "+
-			"New nodes need the secret that '%s' prints. If instead this node missed that rotation, stop it and delete that directory",
+			"New nodes need the secret that '%s' prints. If instead this node missed that rotation, stop it and move %[3]s away",
 			secret.Source, certdir.ErrOutdated, dir.Path, printSecret(dir))
 	}
 	return ""

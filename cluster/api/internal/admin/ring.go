@@ -50,7 +50,7 @@ func memberOf(table *messages.Table, name string) (*messages.Member, *httpio.Pro
 	p := httpio.NotFound(httpio.Unknown("member", name, "the cluster has", names))
 	for _, f := range table.GetFormer() {
 		if f.GetName() == name || f.GetNodeId() == name {
-			p.Message = fmt.Sprintf("%s is no longer a member: %s. To bring it back, start it with an empty data directory as a new node",
+			p.Message = fmt.Sprintf("%s is no longer a member: %s. To bring it back, restart it: it joins as a new node",
 				f.GetName(), apitypes.ReasonOrUnknown(f.GetReason()))
 			p.DidYouMean = ""
 		}
