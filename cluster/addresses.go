@@ -1,12 +1,20 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"slices"
 	"strings"
 	"syscall"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/lineage"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -35,46 +43,119 @@ func checkAdvertise(advertise string) error {
 }
 
 // advertised returns the host:port to advertise for an open port.
-func advertised(advertise string, bound net.Addr) (string, error) {
+func (p *parts) advertised(bound net.Addr) (string, error) {
 	host, port, err := net.SplitHostPort(bound.String())
 	if err != nil {
 		return "", fmt.Errorf("advertise %s: %w", bound, err)
 	}
-	if advertise != "" {
-		return net.JoinHostPort(strings.Trim(advertise, "[]"), port), nil
+	if p.cfg.Advertise != "" || listensOnAll(bound.String()) {
+		host = p.host
 	}
-	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
-		return bound.String(), nil
-	}
-	ip, err := firstAddress()
-	if err != nil {
-		return "", fmt.Errorf("Advertise (--advertise) must name this machine, as the node listens on all its addresses: %w", err)
-	}
-	return net.JoinHostPort(ip.String(), port), nil
+	return net.JoinHostPort(host, port), nil
 }
 
-// firstAddress returns the machine's first address that is not loopback, IPv4 if
-// there is one.
-func firstAddress() (net.IP, error) {
-	addresses, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil, err
+// gossipHost returns the host to advertise for gossip; empty for the one that it listens on.
+func (p *parts) gossipHost() string {
+	if given := cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise); given != "" || !listensOnAll(p.cfg.GossipListen) {
+		return given
 	}
-	var found net.IP
-	for _, a := range addresses {
-		n, ok := a.(*net.IPNet)
-		if !ok || !n.IP.IsGlobalUnicast() {
-			continue
-		}
-		if n.IP.To4() != nil {
-			return n.IP, nil
-		}
-		if found == nil {
-			found = n.IP
-		}
+	if host, _, _ := net.SplitHostPort(p.self.GetPeerAddress()); !isLoopback(host) {
+		return host
 	}
-	if found == nil {
-		return nil, errors.New("the machine has no address but loopback")
+	return p.host
+}
+
+func listensOnAll(address string) bool {
+	host, _, _ := net.SplitHostPort(address) // the config has checked the address
+	return host == "" || net.ParseIP(host).IsUnspecified()
+}
+
+// chooseAddress sets the host that the node advertises for ports that listen on all addresses.
+func (p *parts) chooseAddress(ctx context.Context, o *opening) error {
+	p.host = strings.Trim(p.cfg.Advertise, "[]")
+	if !slices.ContainsFunc(p.cfg.ports(), func(p port) bool { return listensOnAll(p.address) }) {
+		return nil
 	}
-	return found, nil
+	fixed, err := netip.ParseAddr(p.host)
+	if p.host != "" && err != nil {
+		return nil // a name may stand for any address
+	}
+	if p.host == "" && p.store.ClusterID() == "" && allLinkLocal6(p.cfg.Join) {
+		return fmt.Errorf("%w: Join (--join) has only link-local IPv6 addresses, which nodes cannot pass on, because they "+
+			"depend on an interface's name; use other addresses, such as unique local ones (fd00::/8)", ErrConfig)
+	}
+	cfg := ownaddress.Config{
+		Fixed: fixed, Members: p.memberAddresses, Certified: p.certified(), Network: ownaddress.ReadNetwork, Logger: p.logger,
+		Links: func() (accepted, dialed map[string]net.Addr) { return p.links.LocalAddrs() }, // the links start later
+	}
+	// If a flag names the address for peers, they say nothing about the address for clients.
+	forPeers := listensOnAll(p.cfg.PeerListen)
+	if forPeers {
+		cfg.Dir = p.cfg.Dir
+		cfg.Join = p.cfg.Join
+		cfg.Registered = ownaddress.IPOf(ring.MemberByID(o.stored, p.self.GetNodeId()).GetPeerAddress())
+		cfg.Moves = ownaddress.MovesOf(ctx)
+	} else {
+		cfg.Members = func() map[string]netip.Addr { return nil }
+	}
+	watcher, choice := ownaddress.Start(ctx, cfg)
+	if forPeers {
+		p.address = watcher
+	}
+	if fixed.IsValid() {
+		return nil
+	}
+	if choice.Addr.IsLoopback() && (cfg.Moves == nil || cfg.Dir == "") { // other nodes move once the network is up
+		return errors.New("Advertise (--advertise) must name this machine, as the node listens on all its addresses: " +
+			"the machine has no address but loopback")
+	}
+	p.host = choice.Addr.String()
+	p.logger.Info("address chosen", "address", p.host, "reason", choice.Basis)
+	if cfg.Certified != nil && !cfg.Certified(choice.Addr) {
+		p.logger.Warn("the certificate is not valid for the node's address, so clients that connect there reject it; "+
+			"create one with that address, or set --advertise to a name in the certificate", "address", p.host)
+	}
+	return nil
+}
+
+func allLinkLocal6(join []string) bool {
+	return len(join) > 0 && !slices.ContainsFunc(join, func(address string) bool {
+		ip := ownaddress.IPOf(address)
+		return !ip.Is6() || !ip.IsLinkLocalUnicast()
+	})
+}
+
+func (p *parts) memberAddresses() map[string]netip.Addr {
+	addresses := map[string]netip.Addr{}
+	for _, m := range p.members.Others() {
+		addresses[m.GetNodeId()] = ownaddress.IPOf(m.GetGossipAddress())
+	}
+	return addresses
+}
+
+// certified is for ownaddress.Config. A node with a cluster secret issues itself a certificate for any address.
+func (p *parts) certified() func(netip.Addr) bool {
+	if cert := p.trust.Certificate(); cert == nil || lineage.IsSelfIssued(cert) {
+		return nil
+	}
+	return func(ip netip.Addr) bool { return p.trust.Certificate().VerifyHostname(ip.String()) == nil }
+}
+
+// reached is for gossip.Config.
+func (p *parts) reached(nodeID string, local net.Addr) {
+	if p.address != nil {
+		p.address.Reached(nodeID, local)
+	}
+}
+
+// addressAlerts reports why peers may not reach the node.
+func (p *parts) addressAlerts() []apitypes.Alert {
+	if p.address == nil {
+		return nil
+	}
+	problem := p.address.Problem()
+	if problem.Message == "" {
+		return nil
+	}
+	return []apitypes.Alert{{Name: "address_unreachable", Message: p.self.GetName() + " " + problem.Message, Fix: problem.Fix}}
 }

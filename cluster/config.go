@@ -136,8 +136,8 @@ type Config struct {
 	// on the host of Listen; not memberlist's own 7946, which Docker Swarm uses.
 	GossipListen string
 	// Advertise is the host name or IP that nodes and clients use to reach this node.
-	// Default: the host that it listens on, or the machine's first address if it listens
-	// on all.
+	// Default: the host that it listens on. If it listens on all, it chooses an address at
+	// each start; see docs/reference/operations.md#addresses-and-names.
 	Advertise string
 	// GossipAdvertise is the host name or IP that other nodes use for gossip. Set it to the
 	// node's IP if Advertise is a DNS name that may still have the node's previous IP when the

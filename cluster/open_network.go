@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"crypto/x509"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -19,7 +18,7 @@ func (p *parts) openPort() (err error) {
 	if err != nil {
 		return err
 	}
-	p.self.ApiAddress, err = advertised(p.cfg.Advertise, p.port.Addr())
+	p.self.ApiAddress, err = p.advertised(p.port.Addr())
 	return err
 }
 
@@ -44,7 +43,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 	if err != nil {
 		return err
 	}
-	p.self.PeerAddress, err = advertised(p.cfg.Advertise, p.links.Addr())
+	p.self.PeerAddress, err = p.advertised(p.links.Addr())
 	return err
 }
 
@@ -52,8 +51,8 @@ func (p *parts) openGossip(o *opening) (err error) {
 	o.clusterTime = members.NewCheckedClock(p.faults.Clock(), members.SteadyClock(), max(p.cfg.Expect, len(o.stored.GetMembers())))
 	p.gossip, err = gossip.Start(gossip.Config{
 		NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), ClusterID: p.store.ClusterID,
-		Bind: p.cfg.GossipListen, Advertise: cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise), Join: p.cfg.Join, Keys: p.cfg.GossipKeys,
-		Clock: p.faults.Clock(), Probed: o.clusterTime.Probed, Known: p.members.Known, MetCluster: p.otherClusters.Met,
+		Bind: p.cfg.GossipListen, Advertise: p.gossipHost(), Join: p.cfg.Join, Keys: p.cfg.GossipKeys,
+		Clock: p.faults.Clock(), Probed: o.clusterTime.Probed, Known: p.members.Known, MetCluster: p.otherClusters.Met, Reached: p.reached,
 		Intercept: p.faults.InterceptGossip(p.members.NamesOf), Notify: p.members.GossipEvent, Logger: p.logger,
 		Meta: gossip.Meta{
 			APIAddress: p.self.GetApiAddress(), PeerAddress: p.self.GetPeerAddress(),

@@ -39,6 +39,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/logqueue"
 	"github.com/ringmaster/ringmaster/internal/memory"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -63,6 +64,10 @@ type parts struct {
 	history *events.History
 	tracer  *tracing.Tracer // nil without a collector
 	audit   *access.AuditLog
+
+	// host is advertised for the ports that listen on all addresses. address is nil unless the port for peers is one of them.
+	host    string
+	address *ownaddress.Watcher
 
 	port    net.Listener
 	links   *transport.Transport
@@ -95,7 +100,7 @@ type parts struct {
 	mounted *backend.Mount
 	client  *client.Client
 
-	followingKeys, sharing, watchingCertificates, recordingActivity *routine
+	followingKeys, sharing, watchingCertificates, recordingActivity, watchingAddress *routine
 	// listener is set when all parts run, if the config has an EventListener.
 	listener atomic.Pointer[listener]
 }
@@ -148,6 +153,7 @@ func (p *parts) open(ctx context.Context, disk storage.FS) error {
 		func() error { return p.openStore(o, disk) },
 		func() error { return p.startTracing(ctx) },
 		p.openAccess,
+		func() error { return p.chooseAddress(ctx, o) },
 		p.openPort,
 		func() error { return p.openLinks(o) },
 		func() error { return p.openGossip(o) },

@@ -52,6 +52,9 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	p.server = server
 	p.client = p.newClient(engine.Embedded)
 	p.recordingActivity = startRoutine(p.activity.Run)
+	if p.address != nil {
+		p.watchingAddress = startRoutine(p.address.Run)
+	}
 	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
 		share := trust.NewShare(p.trust, p.members, p.logger)

@@ -158,6 +158,7 @@ func (p *parts) close(killed bool) error {
 	}
 	p.sharing.stop()
 	p.recordingActivity.stop()
+	p.watchingAddress.stop()
 	if p.engine != nil {
 		p.feed.Close()
 		p.delivery.Close()

@@ -50,6 +50,9 @@ type Config struct {
 	// MetCluster, if set, receives the ID of another cluster whenever one of its nodes is met. The address is that node's
 	// host:port, or only its host if it made the connection. It is called from any goroutine and must not block.
 	MetCluster func(clusterID, address string)
+	// Reached, if set, receives this machine's end of each stream that a welcome node opens. It is called from any
+	// goroutine and must not block.
+	Reached func(nodeID string, local net.Addr)
 
 	// Intercept injects faults. It is called, from any goroutine, before each packet and
 	// each stream to an address, host:port. Drop loses the packet or fails the stream;
@@ -141,6 +144,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.MetCluster == nil {
 		c.MetCluster = func(string, string) {}
+	}
+	if c.Reached == nil {
+		c.Reached = func(string, net.Addr) {}
 	}
 	if c.Clock == nil {
 		c.Clock = func() int64 { return time.Now().UnixNano() }

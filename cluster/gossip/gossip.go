@@ -110,7 +110,7 @@ func (g *Gossip) open() error {
 		sockets: inner, keyring: g.keyring, clusterID: g.config.ClusterID,
 		instance: make([]byte, instanceSize), timeout: g.config.StreamTimeout, refused: g.onRefused,
 		self: g.record, rivalOf: g.rivalOf, checkRival: g.checkRival, intercept: g.config.Intercept,
-		metCluster: g.config.MetCluster,
+		metCluster: g.config.MetCluster, reached: g.config.Reached,
 	}
 	rand.Read(g.streams.instance) // Never fails.
 	g.streams.start()

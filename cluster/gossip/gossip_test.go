@@ -244,6 +244,25 @@ func TestRefusalOfEarlierReleaseIsNotRepeated(t *testing.T) {
 	}
 }
 
+func TestOnlyWelcomeNodesCountAsReaching(t *testing.T) {
+	var reached sync.Map
+	c1, n1 := newConfig("n1")
+	c1.Reached = func(nodeID string, local net.Addr) { reached.Store(nodeID, local.String()) }
+	n1.start(t, c1)
+	c2, n2 := newConfig("n2", n1.Address())
+	n2.cluster.Store("c2")
+	n2.start(t, c2)
+	n2.awaitKind(t, Trouble, "")
+	startNode(t, "n3", n1.Address())
+	n1.awaitKind(t, Joined, "n3")
+	if at, _ := reached.Load("id-of-n3"); at != n1.Address() {
+		t.Errorf("n3 reached n1 at %v, want %s", at, n1.Address())
+	}
+	if _, counted := reached.Load("id-of-n2"); counted {
+		t.Error("a node of another cluster counts")
+	}
+}
+
 func TestKeyMismatch(t *testing.T) {
 	key := func(b byte) [][]byte { return [][]byte{bytes.Repeat([]byte{b}, 32)} }
 	c1, n1 := newConfig("n1")

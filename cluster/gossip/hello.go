@@ -127,6 +127,7 @@ func (s *streams) accept(conn net.Conn) {
 	}
 	verdict, err := s.check(hello)
 	if err == nil {
+		s.reached(hello.GetNodeId(), conn.LocalAddr())
 		verdict.Rival = s.rivalOf(hello)
 	} else if errors.Is(err, ErrOtherCluster) {
 		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())

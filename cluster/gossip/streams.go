@@ -41,8 +41,9 @@ type streams struct {
 	timeout   time.Duration
 	// refused is called for streams that were refused here.
 	refused func(from string, err error)
-	// metCluster is Config.MetCluster.
+	// metCluster and reached are those of Config.
 	metCluster func(clusterID, address string)
+	reached    func(nodeID string, local net.Addr)
 	// self is this node's own record. rivalOf returns another process with the node ID of the
 	// sender of a hello. checkRival checks the rival that another node reported.
 	self       func() record

@@ -1,6 +1,9 @@
 package transport
 
 import (
+	"maps"
+	"net"
+	"slices"
 	"sort"
 	"sync/atomic"
 	"time"
@@ -78,6 +81,23 @@ func (t *Transport) Peers() []PeerStatus {
 	return all
 }
 
+// LocalAddrs returns this machine's end of a connection that each node has made to this one, and of one that this node has made to it.
+func (t *Transport) LocalAddrs() (accepted, dialed map[string]net.Addr) {
+	accepted, dialed = map[string]net.Addr{}, map[string]net.Addr{}
+	t.mu.Lock()
+	for _, in := range t.inbound {
+		accepted[in.hello.GetNodeId()] = in.conn.LocalAddr()
+	}
+	peers := slices.Collect(maps.Values(t.peers))
+	t.mu.Unlock()
+	for _, p := range peers {
+		if up := p.anyLink(); up != nil {
+			dialed[p.id] = up.conn.LocalAddr()
+		}
+	}
+	return accepted, dialed
+}
+
 // KindsOf returns the kinds of actors that a connected node serves.
 func (t *Transport) KindsOf(nodeID string) []string { return kindsIn(t.helloOf(nodeID)) }
 
@@ -105,13 +125,21 @@ func (t *Transport) helloOf(nodeID string) *messages.LinkHello {
 	if p == nil {
 		return nil
 	}
+	if up := p.anyLink(); up != nil {
+		return up.hello
+	}
+	return nil
+}
+
+// anyLink returns the connection of the first lane that has one, or nil.
+func (p *peer) anyLink() *link {
 	for kind := range laneCount {
 		if l := p.lanes[kind].Load(); l != nil {
 			l.mu.Lock()
 			up := l.link
 			l.mu.Unlock()
 			if up != nil {
-				return up.hello
+				return up
 			}
 		}
 	}

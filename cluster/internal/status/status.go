@@ -36,7 +36,9 @@ type Store interface {
 type Config struct {
 	// ActivityAlerts reports failing turns and slow calls.
 	ActivityAlerts func() []apitypes.Alert
-	Log, AuditLog  Log
+	// AddressAlerts reports why peers may not reach the node.
+	AddressAlerts func() []apitypes.Alert
+	Log, AuditLog Log
 
 	Self    *messages.Member
 	Started time.Time
@@ -203,6 +205,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Alerts = append(status.Alerts, r.restoreAlerts(table)...)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	status.Alerts = append(status.Alerts, r.cfg.ActivityAlerts()...)
+	status.Alerts = append(status.Alerts, r.cfg.AddressAlerts()...)
 	status.Alerts = append(status.Alerts, logAlerts(status.Name, "log", r.cfg.Log)...)
 	status.Alerts = append(status.Alerts, logAlerts(status.Name, "audit log", r.cfg.AuditLog)...)
 	backup, backupAlerts := r.cfg.Backups()

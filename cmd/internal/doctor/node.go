@@ -328,7 +328,7 @@ func expiringTokens(f *access.File) Finding {
 func (d *doctor) checkAdvertised(ctx context.Context) Finding {
 	host := d.Node.Advertise
 	if host == "" {
-		return skipped("the node has no --advertise and uses the address that it listens on")
+		return skipped("the node has no --advertise and uses the address that it listens on, or chooses one")
 	}
 	addresses, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/memory"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // Run runs a node until the context ends.
@@ -45,7 +47,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	memory.UseHugePages()
 	cfg.allowThreads()
 	cfg.CaptureCrashes = true
-	r := &run{cfg: cfg, t: t, secret: secret, service: newSystemdService(cfg.Logger), began: time.Now()}
+	r := &run{cfg: cfg, t: t, secret: secret, service: newSystemdService(cfg.Logger), began: time.Now(), moves: make(chan netip.Addr)}
 	if err := r.start(ctx); err != nil {
 		return err
 	}
@@ -69,15 +71,22 @@ type run struct {
 	began   time.Time
 
 	node *cluster.Node
+	// moves receives the new address of a node that must restart to use it.
+	moves chan netip.Addr
 	// ready is the node's channel until a node has been ready, and then nil.
 	ready    <-chan struct{}
 	wasReady bool
 }
 
 func (r *run) start(ctx context.Context) (err error) {
-	r.node, err = startNode(ctx, r.cfg.Config)
+	r.node, err = startNode(ownaddress.WithMoves(ctx, r.moves), r.cfg.Config)
 	if err != nil {
 		return startError(ctx, r.cfg.suggestPort(ctx, err))
+	}
+	if r.secret != nil {
+		if err := r.secret.certify(ctx, r.node.Addr()); err != nil {
+			return errors.Join(err, r.node.Kill())
+		}
 	}
 	r.service.Watch(r.node)
 	if !r.wasReady {
@@ -101,7 +110,12 @@ func (r *run) serve(ctx context.Context, hangup <-chan os.Signal) error {
 		case <-r.ready:
 			r.announceReady()
 		case <-checks:
-			stopped, err = r.secret.check(ctx, r.node)
+			if err := r.secret.check(ctx); err != nil {
+				return errors.Join(err, r.node.Kill())
+			}
+		case to := <-r.moves:
+			err = r.stopToMove(ctx, to)
+			stopped = true
 		case fatal := <-r.node.Fatal():
 			if _, old := errors.AsType[*cluster.OldCopyError](fatal); !old {
 				// The node has stopped itself. The process exits, which closes the rest.
@@ -127,6 +141,18 @@ func (r *run) serve(ctx context.Context, hangup <-chan os.Signal) error {
 			return err
 		}
 	}
+}
+
+// stopToMove prepares a start at another address.
+func (r *run) stopToMove(ctx context.Context, to netip.Addr) error {
+	// The other nodes may not reach the old address, so the stop does not wait long for them.
+	stopping, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_ = r.node.Stop(stopping) // the stored data is complete whatever it returns
+	if r.secret == nil {
+		return nil
+	}
+	return r.secret.reissue(ctx, to.String())
 }
 
 func (r *run) announceReady() {

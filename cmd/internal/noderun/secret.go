@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/lineage"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,20 +26,16 @@ const (
 	accessHistoryFile = "access-history.json"
 )
 
-// secretCheckInterval is how often a node with a secret checks its address, and a new one its peers.
+// secretCheckInterval is how often a new node tries its secret on its peers.
 const secretCheckInterval = 2 * time.Second
 
-// A secretNode provides a node that has a cluster secret with its files, name and address.
+// A secretNode provides a node that has a cluster secret with its files and its name.
 type secretNode struct {
 	cfg *Settings
 	t   *term.Terminal
 	dir certdir.Dir
 	// source is where the secret came from.
 	source string
-	// address is the one that the node has found; invalid if flags name one. guessed means that no peer has decided it,
-	// and works that the node was ready with it nevertheless.
-	address        netip.Addr
-	guessed, works bool
 	// reported are the nodes of other clusters that were reported.
 	reported map[netip.AddrPort]bool
 }
@@ -110,24 +107,23 @@ func (s *Settings) useSecret(ctx context.Context, t *term.Terminal) (*secretNode
 		t.Say("--certs-dir is ignored: with a cluster secret, the certificates are in %s", n.dir.Path)
 	}
 	s.CertsDir = n.dir.Path
-	peers := resolvePeers(ctx, s.Join)
+	peers := ownaddress.Resolve(ctx, s.Join)
 	if err := n.provideFiles(ctx, secret, peers); err != nil {
 		return nil, err
 	}
-	machine := readNetwork(ctx)
-	own, certain := machine.ownAddress(s.Join, peers)
-	if own.IsLoopback() && certain {
+	machine := ownaddress.ReadNetwork(ctx)
+	// The node chooses its address when it starts. This is the choice of a new one, which needs it for its name.
+	own := ownaddress.Choose(machine, ownaddress.Evidence{Join: ownaddress.Addrs(peers)}).Addr
+	if staysLocal(s.Join) && len(peers) > 0 {
+		own = machine.Source(peers[0].Addr())
 		s.listenOn(own.String())
 	} else {
 		s.listenOn("")
 	}
-	if s.Advertise == "" && listensEverywhere(s.Listen, s.PeerListen, s.GossipListen) {
-		n.advertise(own, certain)
-	}
 	if s.Name == "" {
-		s.Name = cmp.Or(n.storedName(), machine.defaultName(own, s.Listen))
+		s.Name = cmp.Or(n.storedName(), defaultName(machine, own, s.Listen))
 	}
-	return n, n.issue(machine, peers)
+	return n, n.issue(machine, peers, own.String())
 }
 
 // storedName returns the name from an earlier start, or "". The certificate needs it before the node opens its store.
@@ -145,7 +141,7 @@ func (n *secretNode) storedName() string {
 }
 
 // provideFiles stores the secret's files. Those that the node has served with stay, so that a restart undoes no rotation.
-func (n *secretNode) provideFiles(ctx context.Context, secret *certdir.Secret, peers []peer) error {
+func (n *secretNode) provideFiles(ctx context.Context, secret *certdir.Secret, peers []ownaddress.Peer) error {
 	if n.dir.Needs(secret) {
 		accessFile, err := n.checkPeers(ctx, secret, peers)
 		if err != nil {
@@ -203,7 +199,6 @@ func difference(secret, stored *certdir.Secret, dir certdir.Dir) string {
 
 // ready records that the node's files work.
 func (n *secretNode) ready() {
-	n.works = !n.address.IsLoopback() // the machine may still be waiting for its network
 	if err := n.dir.Confirm(); err != nil {
 		n.cfg.Logger.Warn("cannot mark the cluster secret as confirmed", "error", err)
 	}

@@ -1,24 +1,23 @@
 package noderun
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"crypto/sha256"
+	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
-// This file keeps the address and the certificate of a node with a cluster secret in step with its machine.
-
-// listensEverywhere reports whether no address names a host.
-func listensEverywhere(addresses ...string) bool {
-	return !slices.ContainsFunc(addresses, func(address string) bool { return namedHost(address) != "" })
-}
+// This file derives the interfaces, the name and the certificate of a node with a cluster secret from its machine's addresses.
 
 // namedHost returns the host of an address to listen on; empty if it stands for all.
 func namedHost(address string) string {
@@ -29,20 +28,33 @@ func namedHost(address string) string {
 	return host
 }
 
-func (n *secretNode) advertise(ip netip.Addr, certain bool) {
-	n.address = ip
-	n.guessed = !certain
-	n.works = false
-	n.cfg.Advertise = ip.String()
+// staysLocal reports whether --join has only loopback addresses. A name that resolves to loopback does not count: many machines
+// have such an entry for their own name.
+func staysLocal(join []string) bool {
+	return len(join) > 0 && !slices.ContainsFunc(join, func(a string) bool { return !nodeapi.IsLoopback(a) })
 }
 
-// issue keeps the node's certificate valid for all names and addresses by which others may reach it.
-func (n *secretNode) issue(machine network, peers []peer) error {
+// hostLabel is the part of a host name that fits into a node's name and certificate.
+var hostLabel = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}`)
+
+// defaultName names a new node after its machine. Containers and clones may share a host name, so a hash tells them apart.
+// A machine that loses its disk gets the same name again, and so replaces its former self at once.
+func defaultName(machine ownaddress.Network, ip netip.Addr, listen string) string {
+	const hashBytes = 3
+	host, _ := os.Hostname()
+	identity := cmp.Or(machine.Interface(ip).HardwareAddr.String(), ip.String()) // a tunnel has no hardware address
+	hash := sha256.Sum256(fmt.Appendln(nil, host, identity, listen))
+	return fmt.Sprintf("%s-%x", cmp.Or(hostLabel.FindString(strings.ToLower(host)), "node"), hash[:hashBytes])
+}
+
+// issue keeps the node's certificate valid for all names and addresses by which others may reach it. chosen is the
+// address that the node advertises, or empty.
+func (n *secretNode) issue(machine ownaddress.Network, peers []ownaddress.Peer, chosen string) error {
 	s := n.cfg
-	hosts := slices.Concat(certdir.MachineHosts(), s.CertHosts, []string{s.Advertise, namedHost(s.Listen)})
+	hosts := slices.Concat(certdir.MachineHosts(), s.CertHosts, []string{s.Advertise, namedHost(s.Listen), chosen})
 	for _, p := range peers {
-		if machine.has(p.Addr()) || p.Addr().IsLoopback() {
-			hosts = append(hosts, p.host)
+		if machine.Has(p.Addr()) || p.Addr().IsLoopback() {
+			hosts = append(hosts, p.Host)
 		}
 	}
 	// DNS may not list a new node yet. A name without a dot may be another node's, whose revocation would then hit this one.
@@ -57,45 +69,20 @@ func (n *secretNode) issue(machine network, peers []peer) error {
 	return n.dir.SelfIssue(s.Name, slices.DeleteFunc(hosts, func(host string) bool { return host == "" }))
 }
 
-// check returns an error if a new node's secret turns out to be outdated. If the machine's address has changed, it stops the
-// node, and prepares a start with the new address.
-func (n *secretNode) check(ctx context.Context, running *cluster.Node) (stopped bool, err error) {
-	if !n.dir.Confirmed() && len(n.cfg.Join) > 0 {
-		// A rotation may be writing the files; the next check reads them again.
-		if stored, err := n.dir.Secret(); err == nil {
-			if _, err := n.checkPeers(ctx, stored, resolvePeers(ctx, n.cfg.Join)); err != nil {
-				return true, errors.Join(err, running.Kill())
-			}
-		}
+// reissue makes the certificate in use valid for an address that the node has chosen.
+func (n *secretNode) reissue(ctx context.Context, chosen string) error {
+	if err := n.issue(ownaddress.ReadNetwork(ctx), ownaddress.Resolve(ctx, n.cfg.Join), chosen); err != nil {
+		return err
 	}
-	if !n.address.IsValid() || ((!n.guessed || n.works) && isAssigned(ctx, n.address)) {
-		return false, nil
-	}
-	machine := readNetwork(ctx)
-	peers := resolvePeers(ctx, n.cfg.Join)
-	own, certain := machine.ownAddress(n.cfg.Join, peers)
-	if own == n.address {
-		n.guessed = n.guessed && !certain
-		return false, nil
-	}
-	if own.IsLoopback() || (!certain && !n.guessed) || ctx.Err() != nil {
-		return false, nil // no route leads to the peers, and the address may return
-	}
-	n.cfg.Logger.Warn("the machine's address has changed; restarting the node", "node", n.cfg.Name, "was", n.address, "address", own)
-	// The other nodes cannot reach the old address, so waiting for them is useless.
-	stopping, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	_ = running.Stop(stopping) // the stored data is complete whatever it returns
-	n.advertise(own, certain)
-	if err := n.issue(machine, peers); err != nil {
-		return true, err
-	}
-	_, err = n.cfg.Certificates.Reload()
-	return true, err
+	_, err := n.cfg.Certificates.Reload()
+	return err
 }
 
-// isAssigned reports whether the machine still has an address. That is cheaper than listing the interfaces of a host with
-// many containers.
-func isAssigned(ctx context.Context, ip netip.Addr) bool {
-	return sourceAddress(ctx, ip) == ip || readNetwork(ctx).has(ip)
+// certify reissues the certificate if a node has started at an address that it lacks, such as one that has just appeared.
+func (n *secretNode) certify(ctx context.Context, address string) error {
+	host := namedHost(address)
+	if cert := n.dir.NodeCertificate(); cert == nil || n.cfg.Advertise != "" || cert.VerifyHostname(host) == nil {
+		return nil
+	}
+	return n.reissue(ctx, host)
 }

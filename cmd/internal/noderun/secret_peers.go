@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // This file tries a new node's secret on the nodes of --join. With an outdated one, the node could not join them, and enough
@@ -41,9 +42,22 @@ type peerAnswer struct {
 	accessFile []byte
 }
 
+// check returns an error if a new node's secret turns out to be outdated.
+func (n *secretNode) check(ctx context.Context) error {
+	if n.dir.Confirmed() || len(n.cfg.Join) == 0 {
+		return nil
+	}
+	// A rotation may be writing the files; the next check reads them again.
+	if stored, err := n.dir.Secret(); err == nil {
+		_, err = n.checkPeers(ctx, stored, ownaddress.Resolve(ctx, n.cfg.Join))
+		return err
+	}
+	return nil
+}
+
 // checkPeers fails if a node finds the secret outdated. Otherwise it returns their newest access file, if the secret's is older, so that
 // a new node never accepts a client that was revoked since the secret was printed.
-func (n *secretNode) checkPeers(ctx context.Context, secret *certdir.Secret, peers []peer) (accessFile string, err error) {
+func (n *secretNode) checkPeers(ctx context.Context, secret *certdir.Secret, peers []ownaddress.Peer) (accessFile string, err error) {
 	client, err := peerClient(secret)
 	if err != nil {
 		return "", exit.With(exit.Usage, err)
