@@ -118,7 +118,7 @@ func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest)
 	i := slices.IndexFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == member.GetNodeId() })
 	if i >= 0 {
 		return nil, actors.Reject(RejectFormer,
-			"node %s was removed from this cluster: %s; start it with an empty data directory to join as a new node",
+			"node %s was removed from this cluster: %s; when it restarts, it sets its data aside and joins as a new node",
 			member.GetNodeId(), table.GetFormer()[i].GetReason())
 	}
 	if err := supports(table, member); err != nil {

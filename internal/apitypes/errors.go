@@ -145,7 +145,6 @@ var entries = []ErrorInfo{
 			"Two nodes with one identity could vote twice, so the one that started last stops.",
 		[]string{
 			"keep both directories until 'ringmaster status' is HEALTHY: the one that stopped may be the original",
-			"if the copy is the one that runs, stop it, and start the original",
 			"to add a node, start it with another, empty --data-dir: it receives its data from the cluster",
 		},
 	},

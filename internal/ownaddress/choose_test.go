@@ -145,7 +145,8 @@ func TestChoose(t *testing.T) {
 		if c.certified != "" {
 			e.Certified = func(a netip.Addr) bool { return a == ip(c.certified) }
 		}
-		if got, want := Choose(fakeNetwork(c.machine), e), (Choice{ip(c.want), c.basis}); got != want {
+		want := Choice{ip(c.want), c.basis}
+		if got := Choose(fakeNetwork(c.machine), e); got != want {
 			t.Errorf("%s: got %v, want %v", c.name, got, want)
 		}
 	}

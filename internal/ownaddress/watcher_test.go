@@ -72,7 +72,8 @@ func (m *machine) run(reachedAt string) {
 func (m *machine) want(address string, restarts int, problem string) {
 	m.t.Helper()
 	p := m.w.Problem()
-	if m.w.current != ip(address) || m.restarts != restarts || !strings.Contains(p.Message, problem) || (problem == "") != (p.Message == "") {
+	reported := strings.Contains(p.Message, problem) && (problem == "") == (p.Message == "")
+	if m.w.current != ip(address) || m.restarts != restarts || !reported {
 		m.t.Fatalf("got %s after %d restarts, with %+v; want %s after %d, with %q", m.w.current, m.restarts, p, address, restarts, problem)
 	}
 	if problem != "" && !strings.Contains(p.Fix, "--advertise") {

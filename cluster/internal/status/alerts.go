@@ -110,7 +110,8 @@ func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table,
 			alert.Fix = fmt.Sprintf("start %s with a newer program, or stop it", m.Name)
 		case ring.MemberByID(table, m.NodeID) == nil && now.Sub(m.Since) > joinTimeout:
 			alert.Message = fmt.Sprintf("%s (%s) runs but has not joined: members have no link to it", m.Name, m.APIAddress)
-			alert.Fix = fmt.Sprintf("see the log of %s, and check that other nodes can reach its --peer-listen port at its --advertise address", m.Name)
+			alert.Fix = fmt.Sprintf("see the log of %s, and check that other nodes can reach its --peer-listen port "+
+				"at its --advertise address", m.Name)
 		default:
 			continue
 		}
