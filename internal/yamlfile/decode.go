@@ -121,7 +121,7 @@ func (c checker) mapping(n *yaml.Node, t reflect.Type, name string) *Problem {
 				p.Text += `. Did you mean "` + near + `"?`
 			}
 		case isBlank(value) && !c.Foreign && !slices.Contains(c.MayBeBlank, key):
-			p = problemAt(line, "%s has no value; give it one, or remove the field to get its default", key)
+			p = problemAt(line, "%s has no value; give it one, or remove the field to leave it unset", key)
 		default:
 			p = c.value(value, field, key)
 		}
