@@ -237,7 +237,8 @@ func (f *File) check(root *yaml.Node) error {
 	}
 	names := make(map[string]bool)
 	for i := range f.Tokens {
-		t, entry := &f.Tokens[i], yamlfile.Item(root, tokensList, i)
+		t := &f.Tokens[i]
+		entry := yamlfile.Item(root, tokensList, i)
 		switch {
 		case t.Name == "":
 			note(entry, fmt.Errorf("token %d has no name", i+1))
@@ -251,7 +252,8 @@ func (f *File) check(root *yaml.Node) error {
 		names[t.Name] = true
 	}
 	for i := range f.Certificates {
-		c, entry := &f.Certificates[i], yamlfile.Item(root, certificatesList, i)
+		c := &f.Certificates[i]
+		entry := yamlfile.Item(root, certificatesList, i)
 		if c.Name == "" {
 			note(entry, fmt.Errorf("certificate %d has no name", i+1))
 		} else if !c.Revoked {
@@ -265,7 +267,8 @@ func (f *File) check(root *yaml.Node) error {
 		}
 	}
 	for i := range f.OIDC {
-		c, entry := &f.OIDC[i], yamlfile.Item(root, oidcList, i)
+		c := &f.OIDC[i]
+		entry := yamlfile.Item(root, oidcList, i)
 		note(entry, c.check())
 		for j := range c.Grants {
 			note(yamlfile.Item(entry, "grants", j), c.checkGrant(j))

@@ -73,8 +73,8 @@ func TestMistakeOfEarlierRelease(t *testing.T) {
 
 		// A revocation arrives in such a text. The merge keeps the mistake for its author.
 		peer.add("a", "a")
-		revoking := strings.NewReplacer("revision: 1", "revision: 5", "role: caller", "role: caller\n    revoked: true").Replace(limitedFile)
-		peer.must(peer.Adopt([]byte(revoking + mistake)))
+		revoking := strings.NewReplacer("revision: 1", "revision: 5", "role: caller", "role: caller\n    revoked: true")
+		peer.must(peer.Adopt([]byte(revoking.Replace(limitedFile) + mistake)))
 		if peer.Problem() == nil || peer.accepts("web") || !peer.accepts("a") {
 			t.Errorf("%s: the problem is %v after the merge:\n%s", want, peer.Problem(), peer.text())
 		}
@@ -112,7 +112,7 @@ func TestCommandsKeepHandEdits(t *testing.T) {
 		{"revision: 1 # raise me\n", "# raise me"},
 		{"revision: 1\ncertificates:\n#  - name: old\n", "#  - name: old"},
 		{limitedFile + "---\n# later\n", "# later"},
-		{strings.Replace(limitedFile, "[counter]", "&k [cart]", 1) + "certificates:\n  - {name: a, role: caller, kinds: *k}\n", "&k [cart]"},
+		{strings.Replace(limitedFile, "[counter]", "&k [cart]", 1) + "certificates: [{name: a, role: caller, kinds: *k}]\n", "&k [cart]"},
 	} {
 		m := &member{t: t, file: filepath.Join(t.TempDir(), "access.yaml")}
 		m.write(test.text)

@@ -21,7 +21,7 @@ func TestCertificateOfClockThatWasAhead(t *testing.T) {
 	}
 	var early *x509.Certificate
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(2 * time.Hour)
+		time.Sleep(2 * time.Hour)
 		authority, err := certs.Create(dir, certs.Options{})
 		if err != nil {
 			t.Fatal(err)

@@ -48,7 +48,7 @@ type visit struct {
 	as   reflect.Type
 }
 
-func (c checker) value(n *yaml.Node, t reflect.Type, name string) *Problem {
+func (c checker) value(n *yaml.Node, t reflect.Type, name string) *LineError {
 	n = Resolved(n)
 	if c.done[visit{n, t}] || IsNull(n) || t == reflect.TypeFor[yaml.Node]() {
 		return nil
@@ -76,7 +76,7 @@ func (c checker) value(n *yaml.Node, t reflect.Type, name string) *Problem {
 	return nil
 }
 
-func (c checker) list(n *yaml.Node, item reflect.Type, name string) *Problem {
+func (c checker) list(n *yaml.Node, item reflect.Type, name string) *LineError {
 	switch {
 	case n.Kind == yaml.ScalarNode && item.Kind() == reflect.String:
 		return problemAt(n.Line, "%s is a list; write %s: [%.80s]", name, name, n.Value)
@@ -94,19 +94,21 @@ func (c checker) list(n *yaml.Node, item reflect.Type, name string) *Problem {
 	return nil
 }
 
-func (c checker) mapping(n *yaml.Node, t reflect.Type, name string) *Problem {
+func (c checker) mapping(n *yaml.Node, t reflect.Type, name string) *LineError {
 	if n.Kind != yaml.MappingNode {
 		return problemAt(n.Line, "%s consists of fields; write each as NAME: VALUE, with a space after the colon", name)
 	}
-	fields, lines := fieldsOf(t), make(map[string]int)
+	fields := fieldsOf(t)
+	lines := make(map[string]int)
 	for pair := range slices.Chunk(n.Content, 2) {
-		key, value := Resolved(pair[0]).Value, Resolved(pair[1])
+		key := Resolved(pair[0]).Value
+		value := Resolved(pair[1])
 		line := pair[0].Line
 		if first := lines[key]; first > 0 {
 			return problemAt(line, "%s is already set in line %d", key, first)
 		}
 		lines[key] = line
-		var p *Problem
+		var p *LineError
 		switch field := fields[key]; {
 		case key == "<<" && value.Kind == yaml.SequenceNode:
 			p = c.list(value, t, key)

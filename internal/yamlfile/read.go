@@ -15,21 +15,21 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A Problem is a mistake in a line of a file.
-type Problem struct {
+// A LineError is a mistake in a line of a file.
+type LineError struct {
 	Line int
 	Text string
 }
 
 // Error implements error.
-func (p *Problem) Error() string { return fmt.Sprintf("line %d: %s", p.Line, p.Text) }
+func (p *LineError) Error() string { return fmt.Sprintf("line %d: %s", p.Line, p.Text) }
 
-func problemAt(line int, format string, args ...any) *Problem {
-	return &Problem{line, fmt.Sprintf(format, args...)}
+func problemAt(line int, format string, args ...any) *LineError {
+	return &LineError{line, fmt.Sprintf(format, args...)}
 }
 
 // Read returns the content of a file's only document, or nil for a file without content.
-func Read(text []byte) (*yaml.Node, *Problem) {
+func Read(text []byte) (*yaml.Node, *LineError) {
 	documents, err := Documents(text)
 	if err != nil {
 		return nil, syntaxProblem(text)
@@ -100,9 +100,9 @@ func NeedsQuotes(n *yaml.Node) bool {
 	return n.Kind == yaml.ScalarNode && n.Style == 0 && spaceInValue.MatchString(n.Value)
 }
 
-func misreadSpace(n *yaml.Node) *Problem {
+func misreadSpace(n *yaml.Node) *LineError {
 	if NeedsQuotes(n) {
-		return &Problem{n.Line, describeSpace(spaceInValue.FindStringSubmatch(n.Value))}
+		return &LineError{n.Line, describeSpace(spaceInValue.FindStringSubmatch(n.Value))}
 	}
 	for _, child := range n.Content {
 		if p := misreadSpace(child); p != nil {
@@ -123,7 +123,7 @@ var (
 
 // syntaxProblem finds the line and the cause of a syntax error. The parser often names the start of
 // the enclosing block, or no line, so this looks for the shortest beginning of the text with the same error.
-func syntaxProblem(text []byte) *Problem {
+func syntaxProblem(text []byte) *LineError {
 	lines := strings.SplitAfter(string(text), "\n")
 	errorIn := func(count int) string {
 		// For a block that starts in the first line, the parser would name the end of the text.
@@ -142,7 +142,7 @@ func syntaxProblem(text []byte) *Problem {
 	}
 	for i := before; i <= at; i++ {
 		if cause := OddSpace(lines[i]); cause != "" {
-			return &Problem{i + 1, cause}
+			return &LineError{i + 1, cause}
 		}
 		if parts := unquoted.FindStringSubmatch(lines[i]); parts != nil {
 			return problemAt(i+1, "YAML does not take %s as text; put the value in quotes", parts[1])

@@ -20,7 +20,8 @@ func TestAdviceWithSecretNamesNoCertsDir(t *testing.T) {
 		tls.AlertError(certificateExpired),
 		&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Cert: new(x509.Certificate), Reason: x509.Expired}},
 	} {
-		if got := new(Remote).unreached(cause).Error(); !strings.Contains(got, "compare the clocks") || strings.Contains(got, "--certs-dir") {
+		got := new(Remote).unreached(cause).Error()
+		if !strings.Contains(got, "compare the clocks") || strings.Contains(got, "--certs-dir") {
 			t.Errorf("%v: got %s", cause, got)
 		}
 	}

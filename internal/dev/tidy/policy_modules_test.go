@@ -167,7 +167,7 @@ var dependencies = []dependency{
 	},
 	{
 		"go.yaml.in/yaml/v3",
-		[]string{"cluster/access", "cmd/configfile", "cmd/internal/project", "cmd/internal/term"},
+		[]string{"cluster/access", "cmd/configfile", "cmd/internal/project", "cmd/internal/term", "internal/yamlfile"},
 		[]string{"clients", "cluster", "cluster/access", "cmd/configfile", "cmd/internal/term"},
 		"reads files that people write, with the line of each mistake, and writes -o yaml",
 	},

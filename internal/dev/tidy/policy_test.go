@@ -181,6 +181,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/internal/runner/pacer_test.go", "virtual time: the sleep is the work whose pace is measured"},
 	{"sleep", "cluster/storage/compactions_test.go", "virtual time: nothing may happen in it"},
 	{"sleep", "internal/logqueue/queue_test.go", "virtual time: the sleeps are the paces of a log and its author"},
+	{"sleep", "cluster/renewal/own_test.go", "virtual time: the sleep sets the clock ahead"},
 	{"sleep", "cluster/transport/serve_test.go", "virtual time: the sleep is the pace of the messages"},
 	{"sleep", "cluster/consistency/checker_test.go", "virtual time: the sleep is a handler that outlasts a time limit"},
 	{"sleep", "cluster/internal/activity/activity_test.go", "virtual time: the recorder runs while the test waits"},
