@@ -134,6 +134,18 @@ var wider = map[protoreflect.Kind][]protoreflect.Kind{
 	protoreflect.MessageKind: {protoreflect.BytesKind},
 }
 
+// widening describes how a kept field can hold values that its old version would change or refuse; empty if it can't.
+func widening(k KeptField) string {
+	was, now := k.Old, k.New
+	switch {
+	case !readable(now, was):
+		return fmt.Sprintf("is widened from %s to %s", TypeText(was), TypeText(now))
+	case now.HasPresence() && !was.HasPresence():
+		return "now tells zero from unset"
+	}
+	return ""
+}
+
 func readable(old, now protoreflect.FieldDescriptor) bool {
 	// Well-known types with the same fields, such as Timestamp and Duration, differ in meaning.
 	from := old.Message()

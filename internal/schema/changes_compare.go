@@ -143,12 +143,24 @@ func (c *comparison) enums(old, now protoreflect.EnumDescriptor) {
 	}
 }
 
+// olderProgramsLose explains the changes that keep all old values, but allow new ones that the old field can't hold.
+const olderProgramsLose = "During a rollout or after a rollback, an older program damages such values or fails on them; " +
+	"if they are stored, raise actors.Version, or add a new field instead"
+
 func (c *comparison) messages(old, now protoreflect.MessageDescriptor) {
 	nameOf := func(f protoreflect.FieldDescriptor) string { return shortName(old) + "." + string(f.Name()) }
 	changes, kept := CompareFields(old, now)
 	for _, k := range kept {
 		if !c.types(typeOf(k.Old), typeOf(k.New)) {
 			changes = append(changes, FieldChange{Type: Retyped, Old: k.Old, New: k.New})
+		} else if how := widening(k); how != "" {
+			c.note("%s %s. %s", nameOf(k.New), how, olderProgramsLose)
+		}
+	}
+	back, _ := CompareFields(now, old)
+	for _, change := range back {
+		if change.Type == JoinedOneof {
+			c.note("%s and %s can now both be set. %s", nameOf(change.Other), change.Old.Name(), olderProgramsLose)
 		}
 	}
 	for _, change := range changes {

@@ -208,7 +208,8 @@ func (d *decision) misreads(old *schema.Program) {
 			})
 		}
 		if len(sometimes) > 0 {
-			d.condition(name, "The data of %s must not have values that the old program lacks: see %s.",
+			d.condition(name, "The data of %s must not have values that the old program lacks: see %s. "+
+				"It would change a value that its type can't hold with the actor's next command, or fail on it.",
 				name, english.List(sometimes, namesShown))
 		}
 	}
