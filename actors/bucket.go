@@ -50,7 +50,10 @@ func NewBucket[V proto.Message](name string) Bucket[V] {
 	return Bucket[V]{name: name}
 }
 
-// OrderedKey returns a key for a number. Keys sort like their numbers.
+// OrderedKey returns a bucket key for a number. Keys sort like their numbers.
+//
+// The key is binary, and from 128 on usually not UTF-8, so a string field can't hold it. To put it in a message, such as a
+// cursor in a reply, use a bytes field, or its number from [KeyNumber].
 func OrderedKey(n uint64) string {
 	return string(binary.BigEndian.AppendUint64(nil, n))
 }

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
 )
 
 func text(s string) *wrapperspb.StringValue { return &wrapperspb.StringValue{Value: s} }
@@ -148,6 +149,17 @@ func TestRangesOfABucket(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestOrderedKeyInStringFieldIsExplained(t *testing.T) {
+	type text = *wrapperspb.StringValue
+	cursor := actors.NewQuery[text, text]("list", "Cursor")
+	w := actorstest.New(t, actors.Define("list", actors.Read(cursor, func(actors.View[text], text) (text, error) {
+		return wrapperspb.String(actors.OrderedKey(128)), nil
+	})))
+	if _, err := cursor.Call(t.Context(), w, "a", nil); err == nil || !strings.Contains(err.Error(), "use a bytes field") {
+		t.Errorf("got %v, want advice", err)
+	}
 }
 
 func TestOrderedKeys(t *testing.T) {

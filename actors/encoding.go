@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // messageDepthMax limits the nesting of messages from clients. Protobuf's own limit, ten
@@ -39,8 +41,8 @@ func decodePartial(data []byte, m proto.Message) error {
 }
 
 // plainText is the text of a protobuf error without its prefix and its deliberately unstable
-// white space.
+// white space, and with advice.
 func plainText(err error) string {
 	text := strings.ReplaceAll(err.Error(), "\u00a0", " ")
-	return strings.TrimPrefix(text, "proto: ")
+	return errtext.WithBytesAdvice(strings.TrimPrefix(text, "proto: "))
 }

@@ -308,7 +308,7 @@ func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 		step = c.lastName()
 	}
 	if err != nil {
-		c.park(parkedInvalid, step, "%s does not encode: %v", what, err)
+		c.park(parkedInvalid, step, "%s does not encode: %s", what, errtext.WithBytesAdvice(err.Error()))
 	}
 	c.park(CodeTooLarge, step, "%s", limit.tooLarge(what, size))
 	return nil

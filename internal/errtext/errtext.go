@@ -43,6 +43,14 @@ var (
 	InvalidUTF8 = Phrase{"contains invalid UTF-8"}
 )
 
+// WithBytesAdvice adds advice to protobuf's complaint about a string field, and returns other texts unchanged.
+func WithBytesAdvice(text string) string {
+	if !InvalidUTF8.In(text) {
+		return text
+	}
+	return text + "; use a bytes field for binary data, such as a key from actors.OrderedKey"
+}
+
 // Phrases that matter only when an earlier release writes them.
 var (
 	// ReplyTooLarge marks a dropped reply from the releases that lack Reply.reply_dropped.
