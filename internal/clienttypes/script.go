@@ -24,12 +24,15 @@ var (
 		shapeBytes: "Uint8Array", shapeObject: "Record<string, unknown>", shapeArray: "unknown[]", shapeAny: "unknown",
 	}
 	scriptConversions = map[shape]string{shapeInt64: "int64", shapeFloat: "float", shapeBytes: "bytes"}
-	identifier        = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	scriptZeros       = map[shape]string{
+		shapeBool: "false", shapeInt32: "0", shapeInt64: `"0"`, shapeFloat: "0", shapeString: `""`, shapeBytes: `""`,
+	}
+	identifier = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 )
 
 func (s *script) file() []byte {
 	fmt.Fprintf(&s.out, "// %s\n", mark)
-	var messages []string
+	var messages, unset []string
 	for _, d := range s.declared {
 		name := s.names[d.FullName()]
 		switch d := d.(type) {
@@ -38,6 +41,7 @@ func (s *script) file() []byte {
 		case message:
 			s.declare(name, s.messageType(d))
 			messages = append(messages, name+": "+s.messageConversions(d))
+			unset = append(unset, name+": "+unsetValues(d))
 		}
 	}
 	s.declare("Kinds", s.kindTable(func(md message) string { return s.typeOf(messageShape(md), md) }))
@@ -50,7 +54,8 @@ func (s *script) file() []byte {
 	if s.commonJS {
 		export = "exports.api"
 	}
-	fmt.Fprintf(&s.out, "\n%s = %s;\n", export, block([]string{"types: " + types, "kinds: " + kinds, "messages: " + block(messages)}))
+	parts := []string{"types: " + types, "kinds: " + kinds, "messages: " + block(messages), "unset: " + block(unset)}
+	fmt.Fprintf(&s.out, "\n%s = %s;\n", export, block(parts))
 	return s.out.Bytes()
 }
 
@@ -109,6 +114,30 @@ func (s *script) messageConversions(md message) string {
 			conversion = "map:" + conversion
 		}
 		fields = append(fields, fmt.Sprintf("%s: %q", property(fd.JSONName()), conversion))
+	}
+	return block(fields)
+}
+
+// unsetValues returns the JSON that nodes write for each unset field. With it, the package omits those fields from requests,
+// and adds them to the replies of nodes that lack them.
+func unsetValues(md message) string {
+	var fields []string
+	for _, fd := range fieldsOf(md) {
+		sh, _ := valueOf(fd)
+		zero := scriptZeros[sh]
+		switch {
+		case fd.IsMap():
+			zero = "{}"
+		case fd.IsList():
+			zero = "[]"
+		case fd.ContainingOneof() != nil, sh == shapeAny: // the former are absent, and null is a value of the latter
+			continue
+		case fd.HasPresence():
+			zero = "null"
+		case sh == shapeDeclared:
+			zero = enumValues(fd.Enum())[0]
+		}
+		fields = append(fields, property(fd.JSONName())+": "+zero)
 	}
 	return block(fields)
 }

@@ -25,6 +25,28 @@ def _fields(message: type) -> list[tuple[str, str, Any]]:
     return [(f.name, f.metadata.get("json", f.name), hints[f.name]) for f in dataclasses.fields(message)]
 
 
+@functools.cache
+def _unset_values(message: Any) -> dict[str, Any]:
+    """Returns the JSON form that means unset, for each field whose annotation does not allow None."""
+    zeros: dict[str, Any] = {}
+    for _, key, hint in _fields(message):
+        origin = get_origin(hint)
+        if origin is Literal:
+            zeros[key] = get_args(hint)[0]
+        elif (origin or hint) in (bool, int, float, str, list, dict):
+            zeros[key] = (origin or hint)()
+        elif hint is bytes:
+            zeros[key] = ""
+    return zeros
+
+
+def _without_unset(message: Any, fields: dict[str, Any]) -> dict[str, Any]:
+    """Leaves out the fields with their default, because a node of another release refuses any field that it lacks."""
+    zeros = _unset_values(message)
+    # Equality alone would also drop -0.0, and False in a field for numbers.
+    return {key: v for key, v in fields.items() if not (key in zeros and v == zeros[key] and repr(v) == repr(zeros[key]))}
+
+
 def load(text: bytes) -> Any:
     """Returns the JSON form in a text. Nodes write a float's negative zero like an integer."""
     return json.loads(text, parse_int=_number if b"-0" in text else None)
@@ -71,7 +93,9 @@ def to_json(annotation: Any, value: Any) -> Any:
         return to_json(arguments[0], value)
     if dataclasses.is_dataclass(value):
         fields = ((key, hint, getattr(value, name)) for name, key, hint in _fields(value.__class__))
-        return {key: to_json(hint, field) for key, hint, field in fields if field is not None}
+        converted = {key: to_json(hint, field) for key, hint, field in fields if field is not None}
+        # In a Struct, a zero is a value.
+        return _without_unset(annotation, converted) if dataclasses.is_dataclass(annotation) else converted
     if isinstance(value, (str, bytes, bytearray, memoryview)):
         return _scalar(annotation, value)
     if annotation is not bytes and hasattr(value, "tolist"):  # NumPy's arrays and numbers

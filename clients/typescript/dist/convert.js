@@ -8,6 +8,8 @@ const encoders = {
     float: (value) => (Object.is(value, -0) ? "-0" : Number.isFinite(value) ? value : String(value)),
     bytes: (value) => btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")),
 };
+/** Stands for -0 outside of a float field, which JSON.stringify would write as 0. toJson refuses this string as a value. */
+const negativeZero = "\ud800";
 function integerText(value) {
     if (typeof value === "number" && !Number.isSafeInteger(value))
         throw new RangeError(`${value} is not a safe integer; use a bigint`);
@@ -46,8 +48,13 @@ export function decode(api, conversion, json) {
         return scalar(json);
     if (typeof json !== "object")
         return json;
-    const fields = Object.entries(json).map(([name, field]) => [name, decode(api, conversionAt(api, conversion, name), field)]);
-    return Object.fromEntries(fields);
+    const fields = Object.entries(json);
+    // A node of another release may lack a field. The copy keeps replies from sharing a list or a map.
+    for (const [name, unset] of Object.entries(api.unset?.[conversion] ?? {})) {
+        if (!Object.hasOwn(json, name))
+            fields.push([name, JSON.parse(JSON.stringify(unset))]);
+    }
+    return Object.fromEntries(fields.map(([name, field]) => [name, decode(api, conversionAt(api, conversion, name), field)]));
 }
 /** Converts a value to its JSON form. It throws where JSON.stringify would write null or {}, which a node reads as unset. */
 function toJson(api, conversion, value) {
@@ -64,6 +71,8 @@ function toJson(api, conversion, value) {
         throw new RangeError(`this field cannot hold ${value}`);
     if (name === "String" && /\p{Surrogate}/u.test(value))
         throw new RangeError("a string has half of a surrogate pair");
+    if (Object.is(value, -0))
+        return negativeZero;
     if (["Boolean", "Number", "String", "Date"].includes(name))
         return value; // the node explains a wrong type
     const entries = name === "Map" ? [...value] : name === "Object" && propertiesOf(value, api.messages[conversion]);
@@ -77,7 +86,14 @@ function toJson(api, conversion, value) {
     const fields = new Map(entries.map(([key, field]) => [keyOf(key), toJson(api, conversionAt(api, conversion, keyOf(key)), field)]));
     if (fields.size < entries.length)
         throw new RangeError("two keys of a map have the same text");
-    return Object.fromEntries(fields);
+    // A node of another release refuses any field that it lacks, and a reply that is sent back has them all.
+    return Object.fromEntries([...fields].filter(([name, field]) => !isUnset(api.unset?.[conversion]?.[name], field)));
+}
+/** Reports whether a field's JSON form is that of the unset field. */
+function isUnset(unset, json) {
+    if (!unset || typeof unset !== "object")
+        return json === unset;
+    return classOf(json) === classOf(unset) && !Object.keys(json).length;
 }
 /** Returns the data in an object. An instance of a class may also have methods, and getters for a message's fields. */
 function propertiesOf(value, fields = {}) {
@@ -94,5 +110,5 @@ function keyOf(key) {
 }
 /** Returns the JSON text of a message. */
 export function encode(api, conversion, message = {}) {
-    return JSON.stringify(toJson(api, conversion ?? "", message));
+    return JSON.stringify(toJson(api, conversion ?? "", message)).replaceAll(JSON.stringify(negativeZero), "-0");
 }

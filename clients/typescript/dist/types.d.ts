@@ -18,6 +18,8 @@ export interface Api<Kinds = unknown> {
     types: Kinds;
     kinds: Record<string, KindSchema>;
     messages: Record<string, Record<string, string>>;
+    /** The JSON form of each message's unset fields. A file from an older release lacks it. */
+    unset?: Record<string, Record<string, unknown>>;
 }
 /**
  * A message that a program sends. It may leave out any field, and use a safe number for a bigint.

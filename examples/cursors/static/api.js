@@ -127,4 +127,34 @@ export const api = {
       users: "",
     },
   },
+  unset: {
+    Board: {
+      notes: [],
+    },
+    Empty: {},
+    Left: {
+      user: "",
+      timedOut: false,
+    },
+    Note: {
+      author: "",
+      text: "",
+      at: null,
+    },
+    Noted: {
+      user: "",
+      text: "",
+    },
+    PinRequest: {
+      text: "",
+      at: null,
+    },
+    Point: {
+      x: 0,
+      y: 0,
+    },
+    WhoReply: {
+      users: {},
+    },
+  },
 };

@@ -96,4 +96,30 @@ export const api = {
       sold: "int64",
     },
   },
+  unset: {
+    AddItemRequest: {
+      customer: "",
+      product: "",
+      quantity: 0,
+    },
+    Cart: {
+      items: {},
+      orders: "0",
+    },
+    CheckoutRequest: {
+      customer: "",
+    },
+    GetCartRequest: {
+      customer: "",
+    },
+    GetSalesRequest: {},
+    Order: {
+      customer: "",
+      number: "0",
+      items: {},
+    },
+    Sales: {
+      sold: "0",
+    },
+  },
 };

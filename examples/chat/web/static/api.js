@@ -214,4 +214,58 @@ export const api = {
       count: "",
     },
   },
+  unset: {
+    AskRequest: {
+      question: "",
+    },
+    Conversation: {
+      newest: 0,
+    },
+    Draft: {
+      text: "",
+      failed: false,
+    },
+    Empty: {},
+    Entry: {
+      id: "",
+      title: "",
+    },
+    Exchange: {
+      number: 0,
+      author: "",
+      question: "",
+      answer: "",
+      status: "STATUS_UNSPECIFIED",
+      attempt: 0,
+      failure: "",
+    },
+    ExchangeRef: {
+      number: 0,
+    },
+    Inbox: {
+      entries: "0",
+    },
+    ListReply: {
+      entries: [],
+    },
+    Message: {
+      role: "",
+      content: "",
+    },
+    Prompt: {
+      messages: [],
+    },
+    ReadReply: {
+      exchanges: [],
+    },
+    ReadRequest: {
+      from: 0,
+    },
+    Typing: {
+      id: "",
+    },
+    WindowsReply: {
+      count: 0,
+    },
+  },
 };
