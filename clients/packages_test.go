@@ -69,6 +69,7 @@ func TestPackages(t *testing.T) {
 		"--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
 
 	t.Run("conformance", s.testConformance)
+	t.Run("generated messages", s.testGeneratedMessages)
 	s.testScripts(t)
 	t.Run("Chromium", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/browser.test.js")) })
 	s.testWorkers(t)
@@ -76,8 +77,13 @@ func TestPackages(t *testing.T) {
 
 func (s *stage) writeTypes(t *testing.T) {
 	s.nodes.AwaitReady(limited(t))
+	var kinds []string
+	for _, b := range scriptBehaviors() {
+		kinds = append(kinds, b.Kind())
+	}
 	for _, file := range []string{"api.ts", "javascript/api.js", "javascript/api.cjs", "api.py"} {
-		s.run(t, os.Args[0], "kinds", "types", file, "--addr", s.nodes.Addrs[0], "--token-file", "admin.token")
+		s.run(t, os.Args[0], "kinds", "types", file, "--kind", strings.Join(kinds, ","),
+			"--addr", s.nodes.Addrs[0], "--token-file", "admin.token")
 	}
 }
 

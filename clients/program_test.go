@@ -30,10 +30,17 @@ const asProgram = "CLIENTS_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior(), roomBehavior())
+		cmd.Main(append(scriptBehaviors(), mirrorBehavior(), relayBehavior())...)
 		return
 	}
 	m.Run()
+}
+
+// scriptBehaviors are those in the types that most scripts import. The others would change the names of some types.
+func scriptBehaviors() []*actors.Behavior {
+	return []*actors.Behavior{
+		counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior(), roomBehavior(),
+	}
 }
 
 type (
