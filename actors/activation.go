@@ -273,7 +273,14 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	// A turn that adds buckets, timers or tasks must store the state with the new version, even if
 	// it is unchanged. The version keeps older programs away from that data.
 	raisesVersion := a.older && t.effects != nil && len(t.effects.writes)+len(t.effects.timers)+len(t.effects.tasks) > 0
-	changed := a.dirty || raisesVersion || !bytes.Equal(next, a.last)
+	changed := a.dirty || raisesVersion || !protocol.SameMessage(a.behavior.state, next, a.last)
+	if !changed && !bytes.Equal(next, a.last) {
+		// The handler has packed the same content into an Any again. Later turns must see the bytes that are stored.
+		if err := a.rollBack(nil); err != nil {
+			return Effects{}, err
+		}
+		state = a.state
+	}
 	stateBytes := 0
 	if changed {
 		stateBytes = len(next)

@@ -52,7 +52,11 @@ func (q Query[Req, Rep]) Ask(tx Turn, key string, msg Req) Answer[Rep] {
 	if err != nil {
 		t.fail("ask of %s: the message does not encode: %s", q, plainText(err))
 	}
-	return Answer[Rep]{t, t.ask(&protocol.Ask{Kind: q.kind, Key: key, Method: q.name, Payload: payload})}
+	ask := &protocol.Ask{Kind: q.kind, Key: key, Method: q.name, Payload: payload}
+	if len(payload) > 0 { // an empty request may be a nil interface
+		ask.Request = msg.ProtoReflect().Type()
+	}
+	return Answer[Rep]{t, t.ask(ask)}
 }
 
 // Answer is the result of [Query.Ask]. It is valid until the handler returns.

@@ -38,16 +38,16 @@ func Schedule[Req, Rep proto.Message](c Command[Req, Rep], key string, msg Req, 
 		if slices.Contains(options, nil) {
 			programmerError(b.kind, "Schedule(%s, %.40q): an option is nil", c, key)
 		}
-		s := &declaredSchedule{
-			command: method{c.kind, c.name, false}, key: key, spec: specOf(options),
-			request: definedType[Req](b.kind, "the request of "+c.name).Descriptor(),
-		}
+		request := definedType[Req](b.kind, "the request of "+c.name)
+		s := &declaredSchedule{command: method{c.kind, c.name, false}, key: key, spec: specOf(options), request: request.Descriptor()}
 		s.name = cmp.Or(s.spec.name, c.name)
 		var err error
 		s.payload, err = encode(msg)
 		if err != nil {
 			s.spec.err = fmt.Errorf("the message does not encode: %s", plainText(err))
 		}
+		// Each process packs the message itself, and nodes run a schedule only if their timers are equal.
+		s.payload = protocol.Canonical(request, s.payload)
 		b.schedules = append(b.schedules, s)
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -23,7 +25,9 @@ func (w *World) awaitChange(ctx context.Context, inv actors.Invocation) ([]byte,
 		if !protocol.IsLiveValue(reply) {
 			return nil, &actors.Error{Code: reply.GetCode(), Message: reply.GetMessage(), Err: ctx.Err()}
 		}
-		if digest := protocol.LiveDigest(reply); !bytes.Equal(digest, cursor.Digest) {
+		canonical := proto.CloneOf(reply)
+		canonical.Payload = protocol.CanonicalUntyped(reply.GetPayload())
+		if digest := protocol.LiveDigest(canonical); !bytes.Equal(digest, cursor.Digest) {
 			cursor.Digest = digest
 			return reply.GetPayload(), actors.FromReply(reply)
 		}

@@ -1,14 +1,13 @@
 package actorstest
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -18,8 +17,7 @@ import (
 func (w *World) checkReplay(s *actorRecord, in actors.Input, effects actors.Effects) {
 	w.t.Helper()
 	again, err := w.handle(&actorRecord{id: s.id, behavior: s.behavior, stored: s.stored, shelf: s.shelf}, in)
-	sameWrite := func(a, b *messages.BucketWrite) bool { return proto.Equal(a, b) }
-	if err != nil || (bytes.Equal(effects.State, again.State) && slices.EqualFunc(effects.Buckets, again.Buckets, sameWrite)) {
+	if err != nil || (protocol.SameUntyped(effects.State, again.State) && slices.EqualFunc(effects.Buckets, again.Buckets, same)) {
 		return
 	}
 	a := w.timelineAfter(s, effects)
@@ -30,6 +28,14 @@ func (w *World) checkReplay(s *actorRecord, in actors.Input, effects actors.Effe
 	w.t.Fatalf("actorstest: the function of %s is not deterministic. Two executions had the same inputs, and %s\n"+
 		"Use r.Now and r.Rand, sort the keys of maps, and move I/O and shared variables into tasks. ringvet finds such code.",
 		s.id, differenceText(a, b))
+}
+
+// same is proto.Equal without regard to the order of the maps in an Any.
+func same[M proto.Message](a, b M) bool {
+	options := proto.MarshalOptions{Deterministic: true}
+	x, errA := options.Marshal(a)
+	y, errB := options.Marshal(b)
+	return errA == nil && errB == nil && protocol.SameUntyped(x, y)
 }
 
 // timelineAfter returns the timeline that a run would have with these effects.
@@ -48,7 +54,7 @@ func differenceText(a, b *runpb.Timeline) string {
 		switch {
 		case i == len(b.GetSteps()):
 			return fmt.Sprintf("only one of them has step %q", step.GetName())
-		case !proto.Equal(step, b.GetSteps()[i]):
+		case !same(step, b.GetSteps()[i]):
 			return fmt.Sprintf("they differ at step %q:\n%s\n%s", step.GetName(), jsonText(step), jsonText(b.GetSteps()[i]))
 		}
 	}

@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -115,7 +115,9 @@ func (d *definition) replayTurn(tx journal.Tx) *runpb.ReplayReport {
 	return report
 }
 
-func sameMessage(a, b *anypb.Any) bool { return b != nil && bytes.Equal(a.GetValue(), b.GetValue()) }
+func sameMessage(a, b *anypb.Any) bool {
+	return b != nil && protocol.SameUntyped(a.GetValue(), b.GetValue())
+}
 
 // awaited returns the position of a step at which the function is suspended.
 func (c *cursor) awaited() int {

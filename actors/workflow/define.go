@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -21,6 +22,7 @@ import (
 type definition struct {
 	methods       methods
 	inURL, outURL string
+	in            protoreflect.MessageType
 	// functions maps each version to its function. New runs and rounds use version.
 	functions           map[uint32]function
 	version             uint32
@@ -54,8 +56,9 @@ func (setting) LibraryOption() {}
 // options of [actors.Define], such as [actors.DoWith] for the workflow's tasks. It panics on
 // programming errors.
 func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) (Out, error), options ...actors.Option) *actors.Behavior {
+	var in In
 	d := &definition{
-		methods: w.methods, inURL: typeURL[In](), outURL: typeURL[Out](),
+		methods: w.methods, in: in.ProtoReflect().Type(), inURL: typeURL[In](), outURL: typeURL[Out](),
 		functions: map[uint32]function{}, version: 1, retention: DefaultRetention,
 	}
 	d.options = append(handlers{d}.options(),

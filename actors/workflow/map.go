@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -195,8 +196,8 @@ type mapStep struct {
 	name  string
 	total int
 	item  func(index int) proto.Message
-	// sum caches the result of digest.
-	sum []byte
+	// sums caches the results of digestOf.
+	sums map[bool][]byte
 }
 
 // fill completes the row of a new map. It checks all items, so that a bad one shows before any has had an effect.
@@ -217,7 +218,7 @@ func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
 		c.requireSameID(targetOf(s), c.encode(m.name, "an item", m.item(i)).GetValue())
 	}
 	if resumed := c.t.state.GetResumed(); resumed != nil && resumed.GetBase() == c.journal.Items {
-		if !bytes.Equal(resumed.GetDigest(), m.digest(c)) {
+		if !m.matches(c, resumed.GetDigest()) {
 			c.park(parkedMismatch, m.name, "the fork keeps results of its source, but the function passes other items to the map %q. "+
 				"%s. To run all items, cancel this run, and fork with --repeat-items", m.name, sameItemsAdvice)
 		}
@@ -229,22 +230,39 @@ const sameItemsAdvice = "Deploy code that passes the items of the source, with r
 
 // digest identifies the items and their order. An item that could not start parks the run.
 func (m *mapStep) digest(c *cursor) []byte {
-	if m.sum != nil {
-		return m.sum
+	return m.digestOf(c, allows(c.t.tx, feature.CanonicalAny))
+}
+
+// matches reports whether a stored digest is that of the items. It may be from before or after feature.CanonicalAny.
+func (m *mapStep) matches(c *cursor, stored []byte) bool {
+	return bytes.Equal(stored, m.digestOf(c, true)) || bytes.Equal(stored, m.digestOf(c, false))
+}
+
+// digestOf hashes the items in their canonical form, or as they are.
+func (m *mapStep) digestOf(c *cursor, canonical bool) []byte {
+	if sum := m.sums[canonical]; sum != nil {
+		return sum
 	}
 	hash := sha256.New()
 	var buffer []byte
 	for i := range m.total {
 		var err error
-		buffer, err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(buffer[:0], m.item(i))
+		item := m.item(i)
+		buffer, err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(buffer[:0], item)
 		if err != nil || len(buffer) > MessageBytesMax {
-			c.encode(m.name, fmt.Sprint("item ", i), m.item(i))
+			c.encode(m.name, fmt.Sprint("item ", i), item)
+		}
+		if canonical && len(buffer) > 0 {
+			buffer = protocol.Canonical(item.ProtoReflect().Type(), buffer)
 		}
 		buffer = binary.BigEndian.AppendUint32(buffer, uint32(len(buffer)))
 		hash.Write(buffer)
 	}
-	m.sum = hash.Sum(nil)[:16]
-	return m.sum
+	if m.sums == nil {
+		m.sums = map[bool][]byte{}
+	}
+	m.sums[canonical] = hash.Sum(nil)[:16]
+	return m.sums[canonical]
 }
 
 // feed starts the items as others end, and returns when the map has ended. The function holds the items, so they cost
@@ -268,7 +286,9 @@ func (m *mapStep) feed() {
 		if c.t.steps.keepItem(m.position) {
 			continue
 		}
-		items.Digest = m.digest(c) // an older program may have started the map
+		if len(items.GetDigest()) == 0 { // an older program has started the map
+			items.Digest = m.digest(c)
+		}
 		c.t.steps.startItem(m.position, c.encode(m.name, "an item", m.item(int(items.GetStarted()))))
 	}
 }
@@ -281,7 +301,7 @@ func (m *mapStep) requireItems(s *runpb.Step) {
 		c.park(parkedMismatch, m.name, "the map %q has %d items in the journal, but the function passes %d. %s",
 			m.name, total, m.total, restoreAdvice)
 	}
-	if len(stored.GetDigest()) == 0 || bytes.Equal(stored.GetDigest(), m.digest(c)) {
+	if len(stored.GetDigest()) == 0 || m.matches(c, stored.GetDigest()) {
 		return
 	}
 	advice := restoreAdvice

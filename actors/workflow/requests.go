@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -101,7 +102,7 @@ func (c *cursor) replacesID(position int, want target, request []byte) bool {
 		return false
 	}
 	s := c.row(position)
-	return (inKey && s.GetKey() != want.key) || (inRequest && !bytes.Equal(s.GetRequest().GetValue(), request))
+	return (inKey && s.GetKey() != want.key) || (inRequest && !protocol.SameUntyped(s.GetRequest().GetValue(), request))
 }
 
 func (c *cursor) findID(want target, request []byte) (inKey, inRequest bool) {

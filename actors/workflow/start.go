@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -34,7 +35,7 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 		return err
 	}
 	if tx.State.GetInfo() != nil {
-		return join(tx, inputDigest(input), watcher)
+		return h.join(tx, input.GetValue(), watcher)
 	}
 	if tx.State.GetWorker() != nil {
 		return actors.Reject(CodeAlreadyStarted, "%s is a worker of a map; use another ID", tx.Actor())
@@ -59,9 +60,20 @@ func checkInput(tx journal.Tx, input *anypb.Any) error {
 	return nil
 }
 
-func inputDigest(input *anypb.Any) []byte {
-	digest := sha256.Sum256(input.GetValue())
+func inputDigest(input []byte) []byte {
+	digest := sha256.Sum256(input)
 	return digest[:16]
+}
+
+// startedWith reports whether a run was started with an input.
+func (h handlers) startedWith(s *runpb.Run, input []byte) bool {
+	stored := s.GetInputDigest()
+	if bytes.Equal(stored, inputDigest(input)) || bytes.Equal(stored, inputDigest(protocol.Canonical(h.in, input))) {
+		return true
+	}
+	// Before feature.CanonicalAny, the digest is that of the input's bytes. The run has those until its next round.
+	first := s.GetInput().GetValue()
+	return bytes.Equal(stored, inputDigest(first)) && protocol.SameMessage(h.in, first, input)
 }
 
 // begin fills the state of a new run.
@@ -69,7 +81,11 @@ func (t *turn) begin(input *anypb.Any, nonce []byte) {
 	s, tx := t.state, t.tx
 	s.Info = &runpb.Info{Id: tx.Actor().Key, Version: t.def.version, Round: 1, StartTime: t.now}
 	s.Input = input
-	s.InputDigest = inputDigest(input)
+	identity := input.GetValue()
+	if allows(tx, feature.CanonicalAny) {
+		identity = protocol.Canonical(t.def.in, identity)
+	}
+	s.InputDigest = inputDigest(identity)
 	s.Nonce, s.RoundTime = nonce, t.now
 	maintained := actors.ForLibrary(tx).Allows(feature.RunRecords)
 	s.NoItems, s.IdUnread, s.RelatedKnown = maintained, maintained, maintained // an older program would not maintain them
@@ -90,11 +106,11 @@ func newNonce(tx journal.Tx) []byte {
 }
 
 // join handles the start of a run that exists.
-func join(tx journal.Tx, digest []byte, watcher *runpb.Watcher) error {
+func (h handlers) join(tx journal.Tx, input []byte, watcher *runpb.Watcher) error {
 	switch s := tx.State; {
 	case watcher.GetStepId() != "":
 		return actors.Reject(CodeAlreadyStarted, "%s exists; give each child its own ID, also in each round", tx.Actor())
-	case !bytes.Equal(digest, s.GetInputDigest()):
+	case !h.startedWith(s, input):
 		return actors.Reject(CodeAlreadyStarted, "%s was started with another input; use another ID", tx.Actor())
 	case watcher == nil:
 	case s.GetInfo().GetEnded():

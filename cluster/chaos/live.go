@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"bytes"
 	"context"
 	"sync"
 	"time"
@@ -110,7 +109,7 @@ const catchUpRounds = 3
 
 func (l *liveClients) catchUp(q *liveQuery) {
 	same := func(a, b *consistency.Op) bool {
-		return a != nil && b != nil && bytes.Equal(a.Reply, b.Reply) && a.Rejection.GetCode() == b.Rejection.GetCode()
+		return a != nil && b != nil && protocol.SameUntyped(a.Reply, b.Reply) && a.Rejection.GetCode() == b.Rejection.GetCode()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), max(l.bench.cfg.Patience, 2*protocol.LiveWaitMax))
 	defer cancel()

@@ -1,7 +1,6 @@
 package consistency
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -40,9 +39,9 @@ func NotCheckable(b *actors.Behavior, seed uint64) (reason string) {
 			switch {
 			case sideEffect != "":
 				return fmt.Sprintf("its %s %s, so that not only clients change it", m.Name, sideEffect)
-			case !bytes.Equal(first, second) && !bytes.Equal(one.state.State, other.state.State):
+			case !protocol.SameUntyped(first, second) && !protocol.SameUntyped(one.state.State, other.state.State):
 				return fmt.Sprintf("its %s reads the clock or draws random numbers", m.Name)
-			case !bytes.Equal(first, second):
+			case !protocol.SameUntyped(first, second):
 				return fmt.Sprintf("the reply of its %s depends on the clock or on random numbers", m.Name)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -233,6 +234,8 @@ func (op *Op) Matches(s Step) bool {
 func equalReplies(m *actors.Method, a, b []byte) bool {
 	x := m.Reply.New().Interface()
 	y := m.Reply.New().Interface()
+	a = protocol.Canonical(m.Reply, a)
+	b = protocol.Canonical(m.Reply, b)
 	return proto.Unmarshal(a, x) == nil && proto.Unmarshal(b, y) == nil && proto.Equal(x, y)
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -153,6 +153,8 @@ func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	if err := c.admit(inv.Actor, inv.Method); err != nil {
 		return nil, err
 	}
+	// The history tells requests apart by their bytes, which must not depend on the order that anypb.New has picked.
+	inv.Payload = protocol.CanonicalUntyped(inv.Payload)
 	if inv.Live != nil && m.Query {
 		return c.awaitChange(ctx, m, inv)
 	}
@@ -377,7 +379,8 @@ func (c *Client) send(node int) {
 	}
 	boot := h.Boot
 	env.scheduler.Schedule(virtual.Event{
-		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindCall, Node: node, Boot: boot, Size: len(b), Digest: xxhash.Sum64(b),
+		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindCall, Node: node, Boot: boot,
+		Size: len(b), Digest: env.scheduler.DigestOf(b),
 		Run: func() {
 			call := &messages.Call{}
 			if err := proto.Unmarshal(b, call); err != nil {
@@ -411,7 +414,7 @@ func (c *Client) answer(id uint64, reply *messages.Reply) {
 		return
 	}
 	env.scheduler.Schedule(virtual.Event{
-		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindReply, Node: -1, Size: len(b), Digest: xxhash.Sum64(b),
+		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindReply, Node: -1, Size: len(b), Digest: env.scheduler.DigestOf(b),
 		Run: func() {
 			for i, a := range c.inFlight {
 				if a.id != id {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -11,13 +13,18 @@ import (
 type Ask struct {
 	Kind, Key, Method string
 	Payload           []byte
+	// Request is the type of Payload; nil for an ask of the runtime.
+	Request protoreflect.MessageType
 	// Reply is nil until the query has ended.
 	Reply *messages.Reply
 }
 
 // Same reports whether two asks have the same actor, method and request.
 func (a *Ask) Same(other *Ask) bool {
-	return a.Key == other.Key && a.Method == other.Method && a.Kind == other.Kind && bytes.Equal(a.Payload, other.Payload)
+	if a.Key != other.Key || a.Method != other.Method || a.Kind != other.Kind {
+		return false
+	}
+	return bytes.Equal(a.Payload, other.Payload) || (a.Request != nil && SameMessage(a.Request, a.Payload, other.Payload))
 }
 
 // ForRoom reports whether the runtime makes the ask, for a turn that publishes.

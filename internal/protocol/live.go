@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +34,14 @@ func IsLiveValue(r *messages.Reply) bool {
 // A value that depends on its caller has one more byte. So a long poll that a node shares among
 // subscribers is answered when the handler begins to read the caller, even if this subscriber's reply is
 // the same.
-func LiveDigest(r *messages.Reply) []byte {
+func LiveDigest(r *messages.Reply) []byte { return liveDigest(r, r.GetPayload()) }
+
+// CanonicalLiveDigest is the [LiveDigest] of a reply with its payload in [Canonical] form.
+func CanonicalLiveDigest(r *messages.Reply, t protoreflect.MessageType) []byte {
+	return liveDigest(r, Canonical(t, r.GetPayload()))
+}
+
+func liveDigest(r *messages.Reply, payload []byte) []byte {
 	code := r.GetRejection().GetCode()
 	message := r.GetRejection().GetMessage()
 	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
@@ -40,7 +49,7 @@ func LiveDigest(r *messages.Reply) []byte {
 	head = append(binary.AppendUvarint(head, uint64(len(message))), message...)
 	h := sha256.New()
 	h.Write(head)
-	h.Write(r.GetPayload())
+	h.Write(payload)
 	digest := h.Sum(nil)[:digestBytes]
 	if r.GetDependsOnCaller() {
 		digest = append(digest, 1)

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // This file describes protobuf messages, and the differences between two of them, in short lines.
@@ -107,7 +109,7 @@ func DiffWith(types Resolver, before, after proto.Message) Differences {
 // DiffEncoded is [Diff] for encoded messages. It compares their bytes if the type is nil, or if one
 // of them does not decode.
 func DiffEncoded(t protoreflect.MessageType, before, after []byte) Differences {
-	if bytes.Equal(before, after) {
+	if protocol.SameUntyped(before, after) {
 		return nil
 	}
 	a := decode(t, before)

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -108,7 +109,7 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	case !protocol.IsLiveValue(reply):
 		qs.fail(q, reply)
 	case r.evaluate:
-		q.digest = protocol.LiveDigest(reply)
+		q.digest = qs.digest(q, reply)
 		q.index = reply.GetIndex()
 		q.evaluated = qs.env.Tick
 		q.byTime = reply.GetDependsOnTime()
@@ -128,6 +129,16 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	case len(q.longPolls) > 0:
 		qs.schedule(q) // a change has overtaken the check
 	}
+}
+
+// digest identifies a query's value. While an older program can become the master, all must compute the digest as it does.
+func (qs *Queries) digest(q *query, reply *messages.Reply) []byte {
+	if b := qs.env.Cfg.Behaviors[q.key.actor.Kind]; b != nil && qs.env.Writes(feature.CanonicalAny) {
+		if m, ok := b.Method(q.key.method); ok {
+			return protocol.CanonicalLiveDigest(reply, m.Reply)
+		}
+	}
+	return protocol.LiveDigest(reply)
 }
 
 // publish answers the long polls that a round has served, and schedules another round if a long poll still

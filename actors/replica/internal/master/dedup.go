@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -61,6 +62,7 @@ type dedup struct {
 func (d *dedup) check(t *turn) bool {
 	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
+	t.withinAny = d.env.Writes(feature.CanonicalAny)
 	if d.env.Planted("no-dedup") || (t.Delivery != nil && d.env.Planted("outbox-replayed")) {
 		return true
 	}
@@ -204,7 +206,12 @@ func (t *turn) repeats(ofBytes, content uint64) bool {
 	if content == 0 {
 		content = ofBytes
 	}
-	return ofBytes == t.digest || content == t.content()
+	if ofBytes == t.digest {
+		return true
+	}
+	// The original may be from before or after feature.CanonicalAny, whatever level this master knows.
+	c := t.req.Call
+	return content == canonicalPayload(c, t.Method, t.digest, true) || content == canonicalPayload(c, t.Method, t.digest, false)
 }
 
 // storedContent returns messages.Turn.content.
@@ -217,7 +224,7 @@ func (t *turn) storedContent() uint64 {
 
 func (t *turn) content() uint64 {
 	if t.canonical == 0 {
-		t.canonical = canonicalPayload(t.req.Call, t.Method, t.digest)
+		t.canonical = canonicalPayload(t.req.Call, t.Method, t.digest, t.withinAny)
 	}
 	return t.canonical
 }

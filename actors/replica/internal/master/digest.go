@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,8 +33,12 @@ func withPayload(c *messages.Call, payload []byte) uint64 {
 // canonicalPayload is the digest of a request with its payload in canonical form. Protobuf has many encodings
 // for one message: a map's entries come in any order, and other libraries order fields in their own ways.
 // ofBytes is the result of digestOf, which is returned if the payload is already canonical.
-func canonicalPayload(c *messages.Call, method *actors.Method, ofBytes uint64) uint64 {
+// withinAny extends the canonical form to the content of each Any; see feature.CanonicalAny.
+func canonicalPayload(c *messages.Call, method *actors.Method, ofBytes uint64, withinAny bool) uint64 {
 	payload := c.GetPayload()
+	if method != nil && withinAny && protocol.HoldsAny(method.Request.Descriptor()) {
+		return withPayload(c, protocol.Canonical(method.Request, payload))
+	}
 	if method == nil || len(payload) == 0 || plain(method.Request.Descriptor(), payload) {
 		return ofBytes
 	}

@@ -53,6 +53,8 @@ type turn struct {
 	recalled bool
 	// untracedTimers keeps the turn's timers out of its trace.
 	untracedTimers bool
+	// withinAny is the argument of canonicalPayload for the content that the turn stores.
+	withinAny bool
 	// canonical caches the result of content.
 	canonical uint64
 	// waitsSince is the steady time at which the turn began to wait for a lock, or 0.

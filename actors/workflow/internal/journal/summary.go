@@ -5,6 +5,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -93,7 +94,7 @@ func summarize(s *runpb.Step) Summary {
 		m.LoopRequest = LoopRequest(s.GetName(), s.GetKind(), s.GetKey(), s.GetMethod(), request.GetValue())
 	}
 	if undo := s.GetUndo(); undo != nil {
-		m.Undo = hash(undo.GetKind(), undo.GetKey(), undo.GetMethod(), string(undo.GetRequest().GetValue()))
+		m.Undo = hash(undo.GetKind(), undo.GetKey(), undo.GetMethod(), string(protocol.CanonicalUntyped(undo.GetRequest().GetValue())))
 	}
 	if at := s.GetEndTime(); at != nil {
 		m.Time = at.AsTime().UnixNano()
@@ -111,7 +112,8 @@ func LoopRequest(name, kind, key, method string, request []byte) uint64 {
 	if first < 0 {
 		return 0
 	}
-	return hash(name[:first], name[strings.LastIndexAny(name, digits)+1:], kind, key, method) ^ xxhash.Sum64(request)
+	loop := hash(name[:first], name[strings.LastIndexAny(name, digits)+1:], kind, key, method)
+	return loop ^ xxhash.Sum64(protocol.CanonicalUntyped(request))
 }
 
 // targetHash leaves out the key of a copied step, which the function may derive from the ID of its run.

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // A handler gets its actor's state, its request, the time and random numbers. Running a
@@ -138,7 +139,7 @@ func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
 				second = answer(b, op.Actor, state, op.Input())
 				return nil
 			})
-			if !bytes.Equal(first.Reply, second.Reply) || first.Rejected != second.Rejected {
+			if !protocol.SameUntyped(first.Reply, second.Reply) || first.Rejected != second.Rejected {
 				l.Mistake(HandlersAreDeterministic, op.Actor, op.Method.Name, op.ReturnTime,
 					"%s of %s: run twice with the same state, request and time, it answers differently. %s%s",
 					op.Method.Name, op.Actor, readsMore, answerDifferences(op.Method, first, second))

@@ -248,5 +248,5 @@ func outward(t *messages.Turn, state []byte, atomic []*messages.Send) []byte {
 	if err != nil {
 		return []byte(err.Error())
 	}
-	return b
+	return protocol.CanonicalUntyped(b)
 }

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -61,7 +63,8 @@ func (r *run) mayHaveLost(s *runpb.Step) bool {
 func (r *run) mustBeReverted(s *runpb.Step) bool {
 	undo := func(s *runpb.Step) *runpb.Action {
 		u := s.GetUndo()
-		return &runpb.Action{Kind: u.GetKind(), Key: u.GetKey(), Method: u.GetMethod(), Request: u.GetRequest()}
+		request := &anypb.Any{Value: protocol.CanonicalUntyped(u.GetRequest().GetValue())}
+		return &runpb.Action{Kind: u.GetKind(), Key: u.GetKey(), Method: u.GetMethod(), Request: request}
 	}
 	return feature.Losers.InRun(r.state) && s.GetStatus() == canceled &&
 		!slices.ContainsFunc(r.steps, func(other *runpb.Step) bool {

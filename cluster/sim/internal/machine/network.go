@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
-
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
@@ -146,7 +144,7 @@ func (n *Network) arrival(l *link) int64 {
 func (n *Network) deliver(from, to int, b []byte, at int64) {
 	resets := n.links[from][to].resets
 	n.scheduler.Schedule(virtual.Event{
-		At: at, Kind: virtual.KindMessage, Node: to, Boot: n.nodes[to].Boot, Size: len(b), Digest: xxhash.Sum64(b),
+		At: at, Kind: virtual.KindMessage, Node: to, Boot: n.nodes[to].Boot, Size: len(b), Digest: n.scheduler.DigestOf(b),
 		Run: func() {
 			if l := n.links[from][to]; l.cuts > 0 || l.resets != resets {
 				return

@@ -37,6 +37,8 @@ type Scheduler struct {
 	digest  *xxhash.Digest
 	events  int
 	scratch [40]byte
+	// randomContent is set once a message had bytes that the seed does not determine; see DigestOf.
+	randomContent bool
 	// burst counts the events of the current virtual second, burstBytes their size.
 	burst, burstBytes int
 }
