@@ -58,35 +58,43 @@ var probeCalls = []struct {
 	want callRecord
 }{
 	{
-		"command", probeCall{kind: "diary", method: "Write", idempotencyKey: "k"},
+		"command",
+		probeCall{kind: "diary", method: "Write", idempotencyKey: "k"},
 		callRecord{"ok", counted("diary,Write", "ok"), "diary.Write > turn diary.Write", ""},
 	},
 	{
-		"repeated command", probeCall{kind: "diary", method: "Write", idempotencyKey: "k"},
+		"repeated command",
+		probeCall{kind: "diary", method: "Write", idempotencyKey: "k"},
 		callRecord{"ok", counted("diary,Write", "ok"), "diary.Write > turn diary.Write", ""},
 	},
 	{
-		"query", probeCall{kind: "diary", method: "Read", query: true},
+		"query",
+		probeCall{kind: "diary", method: "Read", query: true},
 		callRecord{"ok", counted("diary,Read", "ok"), "diary.Read > turn diary.Read", ""},
 	},
 	{
-		"stale query", probeCall{kind: "diary", method: "Read", query: true, stale: true},
+		"stale query",
+		probeCall{kind: "diary", method: "Read", query: true, stale: true},
 		callRecord{"ok", counted("diary,Read", "ok") + " stale_reads_total{diary}", "diary.Read > turn diary.Read", ""},
 	},
 	{
-		"rejection", probeCall{kind: "lounge", method: "Do", text: "reject"},
+		"rejection",
+		probeCall{kind: "lounge", method: "Do", text: "reject"},
 		callRecord{"rejected", counted("lounge,Do", "rejected"), "lounge.Do > turn lounge.Do", ""},
 	},
 	{
-		"failure", probeCall{kind: "diary", method: "Fail", query: true},
+		"failure",
+		probeCall{kind: "diary", method: "Fail", query: true},
 		callRecord{"failed", counted("diary,Fail", "failed"), "diary.Fail > turn diary.Fail", ""},
 	},
 	{
-		"internal command", probeCall{kind: "diary", method: "Lock"},
+		"internal command",
+		probeCall{kind: "diary", method: "Lock"},
 		callRecord{"invalid", counted("diary,Lock", "invalid"), "diary.Lock > turn diary.Lock", ""},
 	},
 	{
-		"slow call", probeCall{kind: "slow", method: "Wait"},
+		"slow call",
+		probeCall{kind: "slow", method: "Wait"},
 		callRecord{
 			"ok", "calls_in_flight{slow,Wait} memory_calls_bytes, then " + counted("slow,Wait", "ok"), "slow.Wait > turn slow.Wait", "",
 		},
@@ -96,19 +104,23 @@ var probeCalls = []struct {
 	{"long key", probeCall{kind: "diary", method: "Write", idempotencyKey: strings.Repeat("k", 257)}, callRecord{code: "invalid"}},
 	{"large request", probeCall{kind: "diary", method: "Write", text: strings.Repeat("x", entranceLimit)}, callRecord{code: "invalid"}},
 	{
-		"forbidden kind", probeCall{token: "backend", kind: "lounge", method: "Do"},
+		"forbidden kind",
+		probeCall{token: "backend", kind: "lounge", method: "Do"},
 		callRecord{code: "forbidden", audit: "backend rejected lounge.Do"},
 	},
 	{
-		"deletion by an operator", probeCall{kind: "diary", key: "b"},
+		"deletion by an operator",
+		probeCall{kind: "diary", key: "b"},
 		callRecord{"ok", counted("diary,(delete)", "ok"), "diary.(delete) > turn diary.delete", "admin ok delete actor diary/b"},
 	},
 	{
-		"deletion by an application", probeCall{token: "backend", kind: "diary", key: "c"},
+		"deletion by an application",
+		probeCall{token: "backend", kind: "diary", key: "c"},
 		callRecord{"ok", counted("diary,(delete)", "ok"), "diary.(delete) > turn diary.delete", ""},
 	},
 	{
-		"import", probeCall{kind: "diary", key: "d", method: messages.MethodPut},
+		"import",
+		probeCall{kind: "diary", key: "d", method: messages.MethodPut},
 		callRecord{"ok", counted("diary,"+messages.MethodPut, "ok"), "diary.(put) > turn diary.(put)", "admin ok import actors diary/d"},
 	},
 }
@@ -121,40 +133,55 @@ var intendedDifferences = []struct {
 	change    func(r *callRecord, method string)
 }{
 	{
-		"HTTP batch socket", []string{"large request"}, "JSON has a code for HTTP's status 413",
+		"HTTP batch socket",
+		[]string{"large request"},
+		"JSON has a code for HTTP's status 413",
 		func(r *callRecord, _ string) { r.code = "too_large" },
 	},
 	{
-		"HTTP gRPC batch socket", []string{"import"}, "only Ringmaster's own commands use built-in methods, through a Go client",
+		"HTTP gRPC batch socket",
+		[]string{"import"},
+		"only Ringmaster's own commands use built-in methods, through a Go client",
 		func(r *callRecord, _ string) { *r = callRecord{code: "not_found"} },
 	},
 	{
-		"link embedded", []string{"deletion by an operator", "deletion by an application"},
+		"link embedded",
+		[]string{"deletion by an operator", "deletion by an application"},
 		"a Go client gets the caller's span from an interceptor, and interceptors see only the calls of contracts",
 		func(r *callRecord, _ string) { r.spans = "" },
 	},
 	{
-		"embedded", []string{"large request"}, "the limit protects a node from other programs; its host already has the request in memory",
+		"embedded",
+		[]string{"large request"},
+		"the limit protects a node from other programs; its host already has the request in memory",
 		func(r *callRecord, _ string) {
 			*r = callRecord{"ok", counted("diary,Write", "ok"), "diary.Write > turn diary.Write", ""}
 		},
 	},
 	{
-		"embedded", []string{"forbidden kind"}, "the host has no token, and decides itself who may do what",
+		"embedded",
+		[]string{"forbidden kind"},
+		"the host has no token, and decides itself who may do what",
 		func(r *callRecord, _ string) {
 			*r = callRecord{"ok", counted("lounge,Do", "ok"), "lounge.Do > turn lounge.Do", ""}
 		},
 	},
 	{
-		"embedded", []string{"deletion by an operator"}, "the host is an application, whose deletions are not audited",
+		"embedded",
+		[]string{"deletion by an operator"},
+		"the host is an application, whose deletions are not audited",
 		func(r *callRecord, _ string) { r.audit = "" },
 	},
 	{
-		"embedded", []string{"import"}, "the host has no token whose name the audit log could show",
+		"embedded",
+		[]string{"import"},
+		"the host has no token whose name the audit log could show",
 		func(r *callRecord, _ string) { r.audit = "(embedded) ok import actors diary/d" },
 	},
 	{
-		"embedded", []string{"unknown method", "unknown kind"}, "the master judges names, because its program may be newer than the host",
+		"embedded",
+		[]string{"unknown method", "unknown kind"},
+		"the master judges names, because its program may be newer than the host",
 		func(r *callRecord, method string) { r.spans = "turn " + method },
 	},
 	{

@@ -94,8 +94,8 @@ func (s *snapshot) selfContained(v reflect.Value) bool {
 			}
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if !s.selfContained(v.Field(i)) {
+		for _, field := range v.Fields() {
+			if !s.selfContained(field) {
 				return false
 			}
 		}

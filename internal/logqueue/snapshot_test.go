@@ -50,6 +50,8 @@ type recorder struct {
 	last *any
 }
 
+func (recorder) Enabled(context.Context, slog.Level) bool { return true }
+
 func (h recorder) Handle(_ context.Context, r slog.Record) error {
 	for a := range r.Attrs {
 		h.WithAttrs([]slog.Attr{a})
@@ -104,7 +106,7 @@ func TestHandlerGetsValuesWithTheirTypes(t *testing.T) {
 			}
 			synctest.Test(t, func(t *testing.T) {
 				var got any
-				logger, _ := protect(slog.New(recorder{slog.NewTextHandler(io.Discard, nil), &got}))
+				logger, _ := protect(slog.New(recorder{slog.DiscardHandler, &got}))
 				for way, log := range map[string]func(){
 					"an attribute": func() { logger.Info("line", "v", c.value) },
 					"a group":      func() { logger.Info("line", slog.Group("g", "v", c.value)) },
