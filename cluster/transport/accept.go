@@ -66,10 +66,16 @@ func (t *Transport) admit(conn net.Conn) {
 	})
 }
 
-// serveInbound serves one accepted connection until it ends.
+// serveInbound serves one accepted link until it ends, or passes a tunnel on.
 func (t *Transport) serveInbound(raw net.Conn) {
-	defer raw.Close()
 	in, err := t.handshake(raw)
+	if err == nil && in.key().lane == tunnelLane {
+		if t.acceptTunnel(in.conn, t.hello("", tunnelLane)) != nil {
+			raw.Close()
+		}
+		return
+	}
+	defer raw.Close()
 	if err != nil {
 		t.counters.refused.Add(1)
 		if h, ok := errors.AsType[*HandshakeError](err); ok {
@@ -94,7 +100,7 @@ func (in *inbound) key() inboundKey {
 	return inboundKey{in.hello.GetNodeId(), Lane(in.hello.GetLane())}
 }
 
-// handshake exchanges hellos on a new connection, and registers it.
+// handshake exchanges hellos on a new connection, and registers it. It leaves the answer to a tunnel to its caller.
 func (t *Transport) handshake(raw net.Conn) (*inbound, error) {
 	stop := t.closeWithTransport(raw)
 	defer stop()
@@ -116,6 +122,9 @@ func (t *Transport) handshake(raw net.Conn) (*inbound, error) {
 	}
 	if verdict == nil {
 		verdict = t.checkCertificate(conn, h)
+	}
+	if verdict == nil && in.key().lane == tunnelLane {
+		return in, nil
 	}
 	if verdict == nil {
 		verdict = t.register(in)

@@ -16,21 +16,24 @@ var errNoAddress = errors.New("its address is unknown")
 var errIntercepted = errors.New("fault injected")
 
 // connect dials the peer once, or once at each of its addresses, and exchanges hellos.
-func (l *lane) connect() (*link, error) {
-	address, ok := l.t.config.Resolve(l.peer.id)
+func (l *lane) connect() (*link, error) { return atEitherAddress(l.ctx, l.t, l.peer.id, l.dial) }
+
+// atEitherAddress dials a node's address, and after a failure its other one.
+func atEitherAddress[C any](ctx context.Context, t *Transport, nodeID string, dial func(address string) (C, error)) (none C, err error) {
+	address, ok := t.config.Resolve(nodeID)
 	if !ok {
-		return nil, errNoAddress
+		return none, errNoAddress
 	}
-	k, err := l.dial(address)
-	if err == nil || l.t.config.ResolveOther == nil || l.ctx.Err() != nil {
-		return k, err
+	conn, err := dial(address)
+	if err == nil || t.config.ResolveOther == nil || ctx.Err() != nil {
+		return conn, err
 	}
-	if other, ok := l.t.config.ResolveOther(l.peer.id); ok && other != address {
-		if k, otherErr := l.dial(other); otherErr == nil {
-			return k, nil
+	if other, ok := t.config.ResolveOther(nodeID); ok && other != address {
+		if conn, otherErr := dial(other); otherErr == nil {
+			return conn, nil
 		}
 	}
-	return nil, err
+	return none, err
 }
 
 // dial connects to the peer at an address.
@@ -40,51 +43,62 @@ func (l *lane) dial(address string) (*link, error) {
 	} else if delay > 0 {
 		pause(l.ctx, delay, nil)
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, l.t.config.DialTimeout)
-	raw, err := l.t.config.Dial(ctx, address)
-	cancel()
+	conn, h, err := l.t.open(l.ctx, l.peer.id, address, l.kind, l.handshakeTimeout())
 	if err != nil {
-		return nil, fmt.Errorf("dial node %s at %s: %w", l.peer.id, address, err)
-	}
-	// The end of the lane also ends a handshake in progress.
-	release := context.AfterFunc(l.ctx, func() { raw.Close() })
-	defer release()
-	k, err := l.introduce(raw, address)
-	if err != nil {
-		raw.Close()
 		return nil, err
 	}
-	return k, nil
+	if _, unknown := l.t.types.mapped(h.GetTypes()); len(unknown) > 0 {
+		l.t.config.Logger.Debug("peer has unknown message types", "peer", l.peer.id, "types", unknown)
+	}
+	return &link{conn: conn, hello: h}, nil
 }
 
-// introduce turns a raw connection into a link with this peer, and with no other.
-func (l *lane) introduce(raw net.Conn, address string) (*link, error) {
-	raw.SetDeadline(time.Now().Add(l.handshakeTimeout()))
-	conn, err := l.t.plainOrTLS(raw, true)
+// open connects to a node at an address, and returns its hello. timeout limits the handshake.
+func (t *Transport) open(
+	ctx context.Context, nodeID, address string, lane Lane, timeout time.Duration,
+) (net.Conn, *messages.LinkHello, error) {
+	dialing, cancel := context.WithTimeout(ctx, t.config.DialTimeout)
+	raw, err := t.config.Dial(dialing, address)
+	cancel()
 	if err != nil {
-		return nil, asHandshakeError(fmt.Errorf("link with node %s at %s: %w", l.peer.id, address, err), l.peer.id, address)
+		return nil, nil, fmt.Errorf("dial node %s at %s: %w", nodeID, address, err)
 	}
-	if err := writeHello(conn, l.t.hello(l.peer.id, l.kind)); err != nil {
-		return nil, fmt.Errorf("send hello to node %s at %s: %w", l.peer.id, address, err)
+	// The end of the context also ends a handshake in progress.
+	release := context.AfterFunc(ctx, func() { raw.Close() })
+	defer release()
+	raw.SetDeadline(time.Now().Add(timeout))
+	conn, h, err := t.introduce(raw, nodeID, address, lane)
+	if err != nil {
+		raw.Close()
+		return nil, nil, err
+	}
+	raw.SetDeadline(time.Time{})
+	return conn, h, nil
+}
+
+// introduce turns a raw connection into one with this node, and with no other.
+func (t *Transport) introduce(raw net.Conn, nodeID, address string, lane Lane) (net.Conn, *messages.LinkHello, error) {
+	conn, err := t.plainOrTLS(raw, true)
+	if err != nil {
+		return nil, nil, asHandshakeError(fmt.Errorf("link with node %s at %s: %w", nodeID, address, err), nodeID, address)
+	}
+	if err := writeHello(conn, t.hello(nodeID, lane)); err != nil {
+		return nil, nil, fmt.Errorf("send hello to node %s at %s: %w", nodeID, address, err)
 	}
 	h, err := readHello(conn)
 	if err == nil {
-		err = l.accepts(conn, h, address)
+		err = t.checkAnswer(conn, h, nodeID, address)
 	} else {
 		// With TLS 1.3 the other side's result for our certificate arrives here.
 		if _, ok := errors.AsType[tls.AlertError](err); ok {
 			err = asCertificateRefusal(err)
 		}
-		err = fmt.Errorf("hello of node %s at %s: %w", l.peer.id, address, err)
+		err = fmt.Errorf("hello of node %s at %s: %w", nodeID, address, err)
 	}
 	if err != nil {
-		return nil, asHandshakeError(err, l.peer.id, address)
+		return nil, nil, asHandshakeError(err, nodeID, address)
 	}
-	if _, unknown := l.t.types.mapped(h.GetTypes()); len(unknown) > 0 {
-		l.t.config.Logger.Debug("peer has unknown message types", "peer", l.peer.id, "types", unknown)
-	}
-	raw.SetDeadline(time.Time{})
-	return &link{conn: conn, hello: h}, nil
+	return conn, h, nil
 }
 
 // handshakeTimeout is shorter for a peer that was up, because this time counts as
@@ -96,19 +110,19 @@ func (l *lane) handshakeTimeout() time.Duration {
 	return l.t.config.HandshakeTimeout
 }
 
-// accepts checks the answer of the node at the address.
-func (l *lane) accepts(conn net.Conn, h *messages.LinkHello, address string) error {
+// checkAnswer checks the answer of the node at the address.
+func (t *Transport) checkAnswer(conn net.Conn, h *messages.LinkHello, nodeID, address string) error {
 	if r := h.GetRefusal(); r != nil {
-		return &HandshakeError{Peer: l.peer.id, Address: address, Code: r.GetCode(), Reason: clip(r.GetReason()), Remote: true}
+		return &HandshakeError{Peer: nodeID, Address: address, Code: r.GetCode(), Reason: clip(r.GetReason()), Remote: true}
 	}
-	if r := l.t.checkPeer(h); r != nil {
+	if r := t.checkPeer(h); r != nil {
 		return r
 	}
-	if h.GetNodeId() != l.peer.id {
+	if h.GetNodeId() != nodeID {
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_WRONG_NODE,
-			"this is the address of node %s; the address of node %s is outdated or was advertised incorrectly", label(h), l.peer.id)
+			"this is the address of node %s; the address of node %s is outdated or was advertised incorrectly", label(h), nodeID)
 	}
-	if r := l.t.checkCertificate(conn, h); r != nil {
+	if r := t.checkCertificate(conn, h); r != nil {
 		return r
 	}
 	return nil

@@ -39,4 +39,6 @@
 // acknowledged nothing for [Config.Silence], of which a stall of this process counts for two thirds at
 // most. Messages to a peer that is down are dropped immediately, because they would be outdated later. With more than
 // six peers, links without messages rest, and expect no acknowledgement until their next ping.
+//
+// The same port accepts tunnels, which carry the nodes' HTTP requests to each other; see [Transport.DialTunnel].
 package transport

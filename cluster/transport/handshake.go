@@ -111,7 +111,7 @@ func checkHello(h *messages.LinkHello) error {
 		return malformed("instance has %d bytes, want %d", len(h.GetInstance()), instanceSize)
 	case max(len(h.GetClusterId()), len(h.GetName()), len(h.GetVersion()), len(h.GetWantNodeId())) > helloTextMax:
 		return malformed("a text is longer than %d bytes", helloTextMax)
-	case h.GetLane() >= uint32(laneCount):
+	case h.GetLane() >= uint32(laneCount) && h.GetLane() != uint32(tunnelLane):
 		return malformed("lane %d does not exist", h.GetLane())
 	case len(h.GetTypes()) > typesMax:
 		return malformed("%d message types, the limit is %d", len(h.GetTypes()), typesMax)

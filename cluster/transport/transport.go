@@ -25,6 +25,7 @@ type Transport struct {
 	pool     chunkPool
 
 	listener net.Listener
+	tunnels  atomic.Pointer[tunnelListener]
 	// ctx ends with Close; everything that waits observes it.
 	ctx  context.Context
 	stop context.CancelFunc
