@@ -3,7 +3,6 @@ package cluster
 import (
 	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -19,11 +18,11 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
-	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -175,19 +174,10 @@ func testRemovedNodeGetsRevocations(t *testing.T) {
 	if slices.ContainsFunc(nodes[:3], func(n *Node) bool { return acceptsToken(t, n, "own") }) {
 		t.Error("a member has adopted an edit of the removed node")
 	}
-
-	isMarked := func(cfg Config) bool {
-		_, err := os.Stat(cfg.AccessFile + protocol.LeavingSuffix)
-		return err == nil
+	if view := nodes[3].share.Sync(t.Context()); !view.Removed {
+		t.Errorf("n4 does not say that its edits reach nobody: %+v", view.Others)
 	}
-	waitFor(t, "the marker of n4", func() bool { return isMarked(configs[3]) })
-	if slices.ContainsFunc(configs[:3], isMarked) {
-		t.Error("a member has marked its access file")
-	}
-	if err := os.Rename(configs[3].AccessFile+protocol.LeavingSuffix, configs[0].AccessFile+protocol.LeavingSuffix); err != nil {
-		t.Fatal(err)
-	}
-	waitFor(t, "a member to delete a marker", func() bool { return !isMarked(configs[0]) })
+	wantSync(t, nodes[0], map[string]string{"n2": apitypes.AccessObeys, "n3": apitypes.AccessObeys, "n4": apitypes.AccessObeys})
 }
 
 func TestRevocationsInACluster(t *testing.T) {
@@ -220,10 +210,13 @@ func testRevocationsInACluster(t *testing.T) {
 	waitFor(t, "the links to end", func() bool {
 		return !nodes[0].members.Linked(id) && !nodes[1].members.Linked(id) && !nodes[2].members.Linked(nodes[0].ID())
 	})
-	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members, nodes[0].logger).Exchange(t.Context(),
-		nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
-		t.Errorf("an exchange with the revoked node: %v", err)
+	for _, other := range nodes[0].share.Sync(t.Context()).Others {
+		if other.Name == "n3" && !strings.Contains(other.Reason, transport.ErrCertificateRevoked.Error()) {
+			t.Errorf("an exchange with the revoked node: %+v", other)
+		}
 	}
+	testnodes.BlockPort(t, nodes[2].Addr()) // the alert must not need it
+	nodes[0].certificates.Read(t.Context(), time.Now())
 	awaitAccessAlert(t, nodes[0], "certificate_revoked", true)
 	// The others have no majority without each other now.
 	waitFor(t, "a stop to wait for n3", func() bool {

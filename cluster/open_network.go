@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/presence"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -43,6 +44,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 	if err != nil {
 		return err
 	}
+	p.trust.Tunnels = trust.Tunnels{NodeAt: p.members.NodeAt, Links: p.links}
 	p.self.PeerAddress, err = p.advertised(p.links.Addr())
 	return err
 }

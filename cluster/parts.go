@@ -88,6 +88,7 @@ type parts struct {
 	engine       *node.Node
 	delivery     *delivery.Service
 	backups      *autobackup.Service
+	share        *trust.Share // nil without access rules
 	certificates *trust.CertificateWatch
 	status       *status.Reader
 	feed         *overview.Feed

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
@@ -59,13 +60,17 @@ func (p *parts) startEngine(o *opening) error {
 	p.delivery = delivery.New(p.calls(), p.logger)
 	p.backups = autobackup.New(&autobackup.Config{
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
-		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
-		Store: p.store, Copied: p.copiedAt(), Now: func() time.Time {
+		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI,
+		NewTransport: p.trust.Transport,
+		Store:        p.store, Copied: p.copiedAt(), Now: func() time.Time {
 			now, _ := cfg.ClusterTime()
 			return time.Unix(0, now)
 		},
 	})
-	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.logger)
+	if p.trust.Policy != nil {
+		p.share = trust.NewShare(p.trust, p.self, p.members, ring.MemberByID(o.stored, p.self.GetNodeId()) == nil, p.logger)
+	}
+	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.share, p.logger)
 	p.status = status.New(status.Config{
 		Log: p.logQueue, AuditLog: p.audit,
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter, AwaitRestore: p.cfg.AwaitRestore,

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"maps"
+	"net"
 	"net/http"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
@@ -42,6 +43,9 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 			Fail: p.failure.fail, Local: p.cfg.local,
 		}
 	}
+	if p.share != nil {
+		cfg.PendingRules = p.share
+	}
 	if p.tracer != nil {
 		cfg.Tracer = p.tracer
 	}
@@ -56,19 +60,22 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		p.watchingAddress = startRoutine(p.address.Run)
 	}
 	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
-	if p.trust.Policy != nil {
-		share := trust.NewShare(p.trust, p.members, p.logger)
-		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either
-		p.sharing = startRoutine(func(ctx context.Context) { share.Run(ctx, p.links) })
+	serve := func(l net.Listener) {
+		if err := server.Serve(l); err != nil {
+			p.failure.fail(err)
+		}
+	}
+	// Other nodes come first, so that nodes which start together catch up with each other.
+	go serve(p.links.Tunnels(p.port.Addr()))
+	if p.share != nil {
+		p.share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either
+		p.share.LeaveContacts(p.port.Addr())
+		p.sharing = startRoutine(p.share.Run)
 	}
 	if p.trust.Secure() {
 		p.watchingCertificates = startRoutine(p.certificates.Run)
 	}
-	go func() {
-		if err := server.Serve(p.trust.Port(p.port)); err != nil {
-			p.failure.fail(err)
-		}
-	}()
+	go serve(p.trust.Port(p.port))
 	return nil
 }
 
@@ -99,6 +106,7 @@ func (p *parts) routes(o *opening) map[string]http.Handler {
 		Self: p.self, TLS: p.trust, Audit: p.audit, Members: p.members, Gossip: p.gossip, Keyring: p.keyring,
 		Status: p.status.Status, Logger: p.logger,
 	})
+	maps.Copy(all, trust.SyncRoutes(p.trust, p.share, p.certificates))
 	maps.Copy(all, timeline.Routes(o.timeline.Own))
 	maps.Copy(all, (&activity.Reader{Own: p.activity, Others: p.members.Others, Get: o.others.Get}).Routes())
 	maps.Copy(all, p.delivery.Routes())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
@@ -48,6 +49,8 @@ type Config struct {
 	Release string
 	// Relay carries broadcasts between nodes. Nil: they stay on this node.
 	Relay sockets.Relay
+	// PendingRules delays clients while Access may be older than the cluster's rules. Nil: no client waits.
+	PendingRules auth.PendingRules
 	// AwaitRestore lets no client join an actor until a backup was restored.
 	AwaitRestore bool
 	// Chaos serves /v1/chaos, which injects faults. Default: such requests are forbidden.

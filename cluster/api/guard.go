@@ -27,6 +27,8 @@ type guard struct {
 	log                *access.AuditLog
 	requireCertificate bool
 	keys               auth.KeyFilter
+	// rules may be nil.
+	rules auth.PendingRules
 	// endpoints show which paths are RPCs, whose clients need errors in their own protocol.
 	endpoints httpio.Endpoints
 	rpcErrors *connect.ErrorWriter
@@ -46,6 +48,12 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 		action, target := actionOf(r, rule, on, nil)
 		g.recorded(w, r, "", action, target, m.Handler)
 		return
+	}
+	if g.awaitsRules() {
+		if p := g.awaitRules(r.Context(), access.CredentialsOf(r), onlyViews(rule)); p != nil {
+			g.deny(w, r, p)
+			return
+		}
 	}
 	c, err := g.authenticate(r)
 	if err != nil {
@@ -163,6 +171,11 @@ func (g *guard) authenticate(r *http.Request) (*auth.Caller, error) {
 
 // authenticateSocket returns the client of a WebSocket, whose token may arrive after its request.
 func (g *guard) authenticateSocket(ctx context.Context, c access.Credentials, address string) (*access.Identity, *httpio.Problem) {
+	if g.awaitsRules() {
+		if p := g.awaitRules(ctx, c, false); p != nil {
+			return nil, p
+		}
+	}
 	identity, err := g.callers.Policy.Authenticate(ctx, c)
 	if err != nil {
 		g.log.Record(access.Entry{
@@ -171,6 +184,28 @@ func (g *guard) authenticateSocket(ctx context.Context, c access.Credentials, ad
 		return nil, problemOfCredentials(err)
 	}
 	return identity, nil
+}
+
+func (g *guard) awaitsRules() bool { return g.rules != nil && !g.rules.Informed() }
+
+// awaitRules delays a client until the node has the cluster's rules. Other nodes don't wait, because they bring those rules.
+func (g *guard) awaitRules(ctx context.Context, c access.Credentials, onlyViews bool) *httpio.Problem {
+	if client, err := g.callers.Policy.Authenticate(ctx, c); errors.Is(err, access.ErrNoCredentials) || (err == nil && client.Node) {
+		return nil
+	}
+	err := g.rules.Await(ctx, onlyViews)
+	if err == nil {
+		return nil
+	}
+	p := httpio.Unavailable(err.Error() + "; nothing was changed, retry")
+	p.RetryAfterMillis = 1000
+	return p
+}
+
+// onlyViews reports whether a route changes nothing and reads no state. A link or a forwarded request needs little itself, but carries
+// calls.
+func onlyViews(rule access.Rule) bool {
+	return rule.Needs&^(access.View|access.Describe) == 0 && rule.Route != "GET "+wire.LinkPath && rule.Route != access.RouteForward
 }
 
 func problemOfCredentials(err error) *httpio.Problem {

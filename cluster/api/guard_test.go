@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
@@ -39,6 +40,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		maps.Copy(c.Routes, (&devclock.Clock{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
+		maps.Copy(c.Routes, trust.SyncRoutes(&trust.TLS{}, nil, nil))
 		c.PauseWork = func(context.Context, *messages.PauseWorkRequest) (*messages.RingChange, error) { return nil, nil }
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }
 	})

@@ -88,7 +88,7 @@ func New(cfg Config) (*Server, error) {
 		connections: newConnections(&cfg), incomplete: p.incomplete,
 		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
-			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate,
+			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate, rules: cfg.PendingRules,
 			endpoints: endpoints, rpcErrors: rpcErrors, keys: auth.KeyFilter{Served: p.kinds.Served},
 		},
 	}

@@ -51,7 +51,7 @@ func TestTokenAdmits(t *testing.T) {
 			}
 		}
 		err := s.use(step.id, step.secret,
-			use{KeyHash: step.key, Time: now.Add(step.at)}, func(string) (string, error) { return "n2", nil })
+			use{KeyHash: step.key, Time: now.Add(step.at)}, func(creator, string) (string, error) { return "n2", nil })
 		if (err == nil) != (step.want == "") || (err != nil && !strings.Contains(err.Error(), step.want)) {
 			t.Errorf("%s: got %v, want %q", step.about, err, step.want)
 		}

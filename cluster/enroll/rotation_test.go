@@ -36,7 +36,7 @@ func TestRotationEndsTokens(t *testing.T) {
 		if (err == nil) != (state == StateValid) {
 			t.Errorf("got %v for a token that is %s", err, state)
 		}
-		list, err := s.serveList(nil, nil)
+		list, err := s.listOwn(nil, nil)
 		must(list, err)
 		for _, v := range list.(*TokensView).Tokens {
 			if v.ID == token.ID && v.State != state {

@@ -120,7 +120,7 @@ func (s *Server) Routes() map[string]http.Handler {
 	return map[string]http.Handler{
 		"GET " + JoinPath:    http.HandlerFunc(s.serveCA),
 		"POST " + JoinPath:   http.HandlerFunc(s.serveJoin),
-		"GET " + TokensPath:  s.atKey(s.serveList),
+		"GET " + TokensPath:  http.HandlerFunc(s.serveList),
 		"POST " + TokensPath: s.atKey(s.serveCreate),
 		"POST " + RevokePath: s.atKey(s.serveRevoke),
 	}
@@ -175,9 +175,12 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	defer s.mu.Unlock()
 	response := &joinResponse{}
 	err = s.tokens().use(m.ID, m.Secret,
-		use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(earlier string) (string, error) {
+		use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(by creator, earlier string) (string, error) {
 			if predates(authority, m.ID, hashOf(m.Secret)) {
 				return "", &rejection{errRotated}
+			}
+			if s.isRevoked(by) {
+				return "", &rejection{errCreatorRevoked}
 			}
 			var err error
 			response, err = s.admit(authority, r, m, earlier)

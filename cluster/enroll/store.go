@@ -35,6 +35,7 @@ type record struct {
 	Uses       int       `json:"uses"`
 	Revoked    time.Time `json:"revoked,omitzero"`
 	UsedBy     []use     `json:"used_by,omitempty"`
+	Creator    creator   `json:"creator,omitzero"`
 }
 
 // use is a node that received a certificate.
@@ -51,6 +52,8 @@ var (
 	errUnknown = errors.New("unknown token: it is from another cluster, or was deleted after it expired")
 	errRotated = errors.New("created before the CA was replaced")
 	errSecret  = errors.New("wrong secret")
+
+	errCreatorRevoked = errors.New("created with a token or certificate that is revoked now")
 )
 
 func (s *store) file(id string) string { return filepath.Join(s.dir, id+".json") }
@@ -134,7 +137,7 @@ func (r *record) check(secret, keyHash string, now time.Time) error {
 
 // use admits a node: sign returns its certificate, which counts as a use. The same node may
 // repeat the request.
-func (s *store) use(id, secret string, u use, sign func(earlier string) (name string, err error)) error {
+func (s *store) use(id, secret string, u use, sign func(by creator, earlier string) (name string, err error)) error {
 	r, err := s.read(id)
 	if err == nil {
 		err = r.check(secret, u.KeyHash, u.Time)
@@ -147,7 +150,7 @@ func (s *store) use(id, secret string, u use, sign func(earlier string) (name st
 	if at >= 0 {
 		earlier = r.UsedBy[at].Name
 	}
-	u.Name, err = sign(earlier)
+	u.Name, err = sign(r.Creator, earlier)
 	if err != nil {
 		return err
 	}

@@ -3,5 +3,5 @@
 // the old one. Every step can be repeated after an interruption.
 //
 // A [Node] has the keys of one node and stores them in its key file. A [Cluster] changes
-// the keys of all members, through their client ports.
+// the keys of all members, through their API.
 package keyring

@@ -236,6 +236,9 @@ var table = []Route{
 	{"POST /v1/recover", Operate, "recover", "Records the recovered partitions in the ring's table."},
 
 	{"POST /v1/access/file", Admin, "", "Merges another node's access file into this node's."},
+	{"POST /v1/access/sync", Admin, "", "Gives this node's access rules to all nodes now, and says which of them obey."},
+	{"POST /v1/certificates/sync", Admin, "", "Makes all nodes check their certificates now, and lists their CAs."},
+	{"POST /v1/certificates/sync/node", Admin, "", "Makes this node check its certificates now; other nodes send it."},
 	{"GET /v1/certificates", View, "", "Returns the certificates of the cluster's CA."},
 	{"POST /v1/certificates", Admin, "renew certificate", "Issues a new certificate for a node."},
 

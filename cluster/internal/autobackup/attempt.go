@@ -70,7 +70,7 @@ func (a *attempt) run(ctx context.Context, source *writer) (backups.Result, erro
 func (a *attempt) write(ctx context.Context, source *writer) (*messages.BackupManifest, error) {
 	self := a.cfg.Self
 	o := operator.New(operator.Operator{
-		Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS().Clone(), Token: a.cfg.Token, Program: self.GetVersion(),
+		Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS(), Transport: a.cfg.NewTransport(), Program: self.GetVersion(),
 	})
 	defer o.Close()
 	return o.Backup(ctx, operator.BackupConfig{

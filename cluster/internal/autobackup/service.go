@@ -26,6 +26,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,10 +52,10 @@ type Engine interface {
 type Config struct {
 	Self   *messages.Member
 	Engine Engine
-	// Peers reaches the API of other nodes. TLS and Token are the credentials that it uses.
-	Peers api.Peers
-	TLS   func() *tls.Config
-	Token string
+	// Peers reaches the API of other nodes, with the certificates of TLS. NewTransport does the same, but keeps its connections.
+	Peers        api.Peers
+	TLS          func() *tls.Config
+	NewTransport func() *http.Transport
 	// Linked reports whether this node has a link to another.
 	Linked func(nodeID string) bool
 	// Store has the logs of the node's replicas, and Now returns the cluster's time.

@@ -16,7 +16,6 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -115,10 +114,36 @@ func (d *Directory) Removed() (nodes []*messages.Member) {
 	return nodes
 }
 
-// Leaving reports whether the cluster is about to remove this node, or has removed it.
-func (d *Directory) Leaving() bool {
-	table := d.Table()
-	return ring.IsFormer(table, d.self) || ring.MemberState(table, d.self).GetState() == messages.StandingState_STANDING_STATE_LEAVING
+// Alive reports whether gossip sees that a node runs.
+func (d *Directory) Alive(nodeID string) bool {
+	isAlive := func(m gossip.Member) bool { return m.NodeID == nodeID && m.State == gossip.Alive }
+	return d.running() && slices.ContainsFunc(d.parts.Gossip.Members(), isAlive)
+}
+
+// NodeAt returns the other node that has an address for clients or for links, or nil. A running node goes before one whose place it
+// has taken.
+func (d *Directory) NodeAt(address string) *messages.Member {
+	if !d.running() {
+		return nil
+	}
+	var known []*messages.Member
+	for _, m := range d.parts.Gossip.Members() {
+		switch {
+		case m.APIAddress != address && m.PeerAddress != address:
+		case m.Self:
+			return nil
+		case m.State == gossip.Alive:
+			known = slices.Insert(known, 0, memberOf(m))
+		default:
+			known = append(known, memberOf(m))
+		}
+	}
+	for _, m := range append(known, d.Others()...) {
+		if m.GetApiAddress() == address || m.GetPeerAddress() == address {
+			return m
+		}
+	}
+	return nil
 }
 
 // Known is for gossip.Config.Known.

@@ -42,7 +42,7 @@ func RenewalClient(t *TLS, self *messages.Member, table func() *messages.Table) 
 			var addresses []string
 			for _, m := range table().GetMembers() {
 				if m.GetNodeId() != self.GetNodeId() {
-					addresses = append(addresses, m.GetApiAddress())
+					addresses = append(addresses, addressOfMember(m))
 				}
 			}
 			return addresses
@@ -50,8 +50,22 @@ func RenewalClient(t *TLS, self *messages.Member, table func() *messages.Table) 
 	}
 }
 
+// check reads the node's files, and follows the other members' CA now.
+func (w *CertificateWatch) check(ctx context.Context) {
+	if w.tls.Source != nil {
+		_, _ = w.tls.Source.Reload() // the source reports files that stay unusable
+		w.Renew(ctx)
+	}
+}
+
 // Renew replaces the node's certificate if that is due, and returns when to check again.
 func (w *CertificateWatch) Renew(ctx context.Context) time.Duration {
+	select {
+	case w.renewing <- struct{}{}:
+		defer func() { <-w.renewing }()
+	case <-ctx.Done():
+		return 0
+	}
 	source, next := w.tls.Source, renewalInterval
 	selfIssued := lineage.IsSelfIssued(w.tls.Certificate())
 	var changed bool

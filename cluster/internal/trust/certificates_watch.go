@@ -35,6 +35,10 @@ type CertificateWatch struct {
 	members Members
 	gossip  func() []gossip.Member
 	logger  *slog.Logger
+	// share is nil without access rules.
+	share *Share
+	// renewing has an element while Renew runs.
+	renewing chan struct{}
 	// renewal is nil if the node renews its certificate without other nodes, or has certificates that never change.
 	renewal *renewal.Client
 
@@ -46,12 +50,13 @@ type CertificateWatch struct {
 	warned time.Time
 }
 
-// NewCertificateWatch returns the watch of the node self. seen returns the nodes that gossip sees.
+// NewCertificateWatch returns the watch of the node self. seen returns the nodes that gossip sees. share may be nil.
 func NewCertificateWatch(
-	t *TLS, self *messages.Member, members Members, seen func() []gossip.Member, logger *slog.Logger,
+	t *TLS, self *messages.Member, members Members, seen func() []gossip.Member, share *Share, logger *slog.Logger,
 ) *CertificateWatch {
 	return &CertificateWatch{
 		tls: t, self: self, members: members, gossip: seen, logger: logger, renewal: RenewalClient(t, self, members.Table),
+		share: share, renewing: make(chan struct{}, 1),
 	}
 }
 

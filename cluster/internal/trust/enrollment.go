@@ -3,7 +3,6 @@ package trust
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -94,39 +94,56 @@ func (c *EnrollmentConfig) info() enroll.NodeInfo {
 	return info
 }
 
-// forward sends a request to the other members until one accepts it.
+// forward sends a request to the other members until one accepts it. If none does, the error names those that were not reached.
 func (c *EnrollmentConfig) forward(r *http.Request, body []byte, accept func(*http.Response) bool) error {
 	peers, err := c.peers(r.Context())
 	if err != nil {
 		return err
 	}
-	others := c.TLS.OneShotTransport()
+	var unanswered unansweredError
 	for _, p := range peers {
-		if p.Self || p.Down {
+		if p.Self {
 			continue
 		}
-		next := r.Clone(r.Context())
-		next.RequestURI = ""
-		next.URL.Host = p.Address
-		next.Host = p.Address
-		next.URL.Scheme = "http"
-		if c.TLS.Secure() {
-			next.URL.Scheme = "https"
+		answered, accepted := false, false
+		if !p.Down {
+			answered, accepted = c.forwardTo(p.Address, r, body, accept)
 		}
-		next.Body = io.NopCloser(bytes.NewReader(body))
-		next.ContentLength = int64(len(body))
-		resp, err := others.RoundTrip(next)
-		if err != nil {
-			continue // another member may answer
-		}
-		accepted := accept(resp)
-		resp.Body.Close()
 		if accepted {
 			return nil
 		}
+		if !answered {
+			unanswered = append(unanswered, p.Name)
+		}
 	}
-	return errors.New("no member accepted the request")
+	return unanswered
 }
+
+func (c *EnrollmentConfig) forwardTo(address string, r *http.Request, body []byte, accept func(*http.Response) bool) (answered, ok bool) {
+	ctx, cancel := context.WithTimeout(r.Context(), shareTimeout)
+	defer cancel()
+	next := r.Clone(ctx)
+	next.RequestURI = ""
+	next.URL.Host = address
+	next.Host = address
+	next.URL.Scheme = nodehttp.Client{Secure: c.TLS.Secure()}.Scheme()
+	next.Body = io.NopCloser(bytes.NewReader(body))
+	next.ContentLength = int64(len(body))
+	resp, err := c.TLS.OneShotTransport().RoundTrip(next)
+	if err != nil {
+		return false, false // another member may answer
+	}
+	defer resp.Body.Close()
+	return true, accept(resp)
+}
+
+// unansweredError is the error of a request that no member has accepted. It lists those that did not answer.
+type unansweredError []string
+
+func (unansweredError) Error() string { return "no member accepted the request" }
+
+// Unanswered is for package enroll.
+func (e unansweredError) Unanswered() []string { return e }
 
 // peers returns the members of the cluster, and nodes that are about to join it.
 func (c *EnrollmentConfig) peers(ctx context.Context) ([]keyring.Peer, error) {
@@ -141,8 +158,10 @@ func (c *EnrollmentConfig) peers(ctx context.Context) ([]keyring.Peer, error) {
 		if m.Standing == apitypes.StandingFormer || (!alive && ring.MemberByID(c.Members.Table(), m.NodeID) == nil) {
 			continue
 		}
-		peers = append(peers,
-			keyring.Peer{Name: m.Name, NodeID: m.NodeID, Address: m.APIAddress, Self: m.Self, Down: !m.Self && !alive && !m.Linked})
+		peers = append(peers, keyring.Peer{
+			Name: m.Name, NodeID: m.NodeID, Address: addressOf(m.APIAddress, m.PeerAddress),
+			Self: m.Self, Down: !m.Self && !alive && !m.Linked,
+		})
 	}
 	return peers, nil
 }

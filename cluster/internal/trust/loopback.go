@@ -9,12 +9,13 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // NodeToken returns the token by which nodes without certificates recognize each other. Such nodes
 // run on one machine and share an access file; the first one stores the token next to it.
 func NodeToken(accessFile string) (string, error) {
-	name := accessFile + ".node-token"
+	name := nodehttp.NodeTokenFile(accessFile)
 	defer files.Lock(name)()
 	text, err := files.ReadText(name)
 	token := strings.TrimSpace(string(text))
@@ -30,6 +31,10 @@ func NodeToken(accessFile string) (string, error) {
 
 // asNode adds the nodes' token to requests that don't carry the token of a client.
 type asNode struct{ *access.Transport }
+
+func newAsNode(plain http.RoundTripper, token string) asNode {
+	return asNode{&access.Transport{RoundTripper: plain, Token: token}}
+}
 
 // RoundTrip implements http.RoundTripper.
 func (n asNode) RoundTrip(r *http.Request) (*http.Response, error) {

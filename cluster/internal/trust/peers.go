@@ -14,6 +14,27 @@ import (
 type Members interface {
 	Table() *messages.Table
 	Linked(nodeID string) bool
+	// Alive reports whether gossip sees that a node runs.
+	Alive(nodeID string) bool
+	// Others are the other members, and Removed the former members that still run.
+	Others() []*messages.Member
+	Removed() []*messages.Member
+}
+
+// An otherNode serves clients, so it needs every change of access.
+type otherNode struct {
+	*messages.Member
+	removed bool
+}
+
+func otherNodes(members Members) (nodes []otherNode) {
+	for _, m := range members.Others() {
+		nodes = append(nodes, otherNode{Member: m})
+	}
+	for _, m := range members.Removed() {
+		nodes = append(nodes, otherNode{Member: m, removed: true})
+	}
+	return nodes
 }
 
 // VerifyPeer accepts a certificate that was issued for the node's ID or for its name. The

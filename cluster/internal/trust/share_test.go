@@ -21,6 +21,7 @@ func TestMemberThatRejectsTheFileIsReported(t *testing.T) {
 		if text, _ := io.ReadAll(r.Body); strings.Contains(string(text), "users:") && !upgraded.Load() {
 			w.WriteHeader(http.StatusBadRequest)
 		}
+		_, _ = io.WriteString(w, "revision: 1\n")
 	}))
 	defer member.Close()
 	file := filepath.Join(t.TempDir(), "access.yaml")
@@ -35,28 +36,45 @@ func TestMemberThatRejectsTheFileIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer policy.Close()
-	node := &TLS{Policy: policy}
-	share := NewShare(node, onlyMembers(func() []*messages.Member {
-		return []*messages.Member{{NodeId: "2", Name: "n2", ApiAddress: member.Listener.Addr().String()}}
-	}), slog.New(slog.DiscardHandler))
-	for _, want := range [][]string{{"n2"}, nil} {
-		// Each round reports the results of the one before.
-		for range 2 {
-			share.offer(t.Context(), false)
-			share.running.Wait()
+	members := onlyMembers{{NodeId: "2", Name: "n2", ApiAddress: member.Listener.Addr().String()}}
+	share := NewShare(&TLS{Policy: policy}, &messages.Member{Name: "n1"}, members, false, slog.New(slog.DiscardHandler))
+	for _, want := range [][]string{{alertOutdated}, nil} {
+		share.offer(t.Context(), false)
+		share.running.Wait()
+		var got []string
+		for _, a := range share.Alerts() {
+			got = append(got, a.Name)
 		}
-		if got := node.Outdated(); !slices.Equal(got, want) {
+		if !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 		upgraded.Store(true)
 	}
 }
 
-// onlyMembers is a cluster without removed nodes.
-type onlyMembers func() []*messages.Member
+func TestAddressOf(t *testing.T) {
+	for _, test := range []struct{ api, peer, want string }{
+		{"10.0.0.5:7420", "10.0.0.5:7421", "10.0.0.5:7420"},
+		{"127.0.0.1:7420", "127.0.0.1:7421", "127.0.0.1:7420"},
+		{"127.0.0.1:7420", "10.0.0.5:7421", "10.0.0.5:7421"},
+		{"[::1]:7420", "node.example:7421", "node.example:7421"},
+		{"localhost:7420", "", "localhost:7420"},
+	} {
+		if got := addressOf(test.api, test.peer); got != test.want {
+			t.Errorf("addressOf(%q, %q) = %q, want %q", test.api, test.peer, got, test.want)
+		}
+	}
+}
 
-func (list onlyMembers) Others() []*messages.Member { return list() }
+// onlyMembers is a cluster of linked nodes, without removed ones.
+type onlyMembers []*messages.Member
+
+func (list onlyMembers) Table() *messages.Table { return &messages.Table{Members: list} }
+
+func (list onlyMembers) Others() []*messages.Member { return list }
 
 func (onlyMembers) Removed() []*messages.Member { return nil }
 
-func (onlyMembers) Leaving() bool { return false }
+func (onlyMembers) Linked(string) bool { return true }
+
+func (onlyMembers) Alive(string) bool { return true }

@@ -3,23 +3,17 @@
 //
 // A certificate authenticates one node: the one whose ID or name it was issued for. Certificates
 // and rules can change while the node runs, so every new connection uses the current ones. A
-// [Share] spreads edits of the access file to all members, and ends the links of revoked nodes.
+// [Share] spreads edits of the access file to all members, and ends the links of revoked nodes. All requests to other nodes
+// travel through their ports for links; see [TLS.Transport].
 package trust
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"net"
-	"net/http"
-	"sync/atomic"
-	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/certs"
-	"github.com/ringmaster/ringmaster/cluster/transport"
-	"github.com/ringmaster/ringmaster/internal/machine"
-	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // TLS holds the certificates of a node. The zero value is for a node without certificates.
@@ -34,18 +28,8 @@ type TLS struct {
 	AccessFile string
 	// Token authenticates a node that has a Policy but no certificates; see [NodeToken].
 	Token string
-
-	// outdated holds the result of Outdated.
-	outdated atomic.Pointer[[]string]
-}
-
-// Outdated returns the sorted names of the members that reject this node's access file, because
-// their program does not know some of its entries.
-func (t *TLS) Outdated() []string {
-	if names := t.outdated.Load(); names != nil {
-		return *names
-	}
-	return nil
+	// Tunnels is set once the node has links.
+	Tunnels Tunnels
 }
 
 // Secure reports whether the port for clients uses TLS.
@@ -112,45 +96,6 @@ func (t *TLS) RequiresCertificate() bool {
 
 // Revoked reports whether the access file revokes a certificate.
 func (t *TLS) Revoked(cert *x509.Certificate) bool { return t.Policy != nil && t.Policy.Revoked(cert) }
-
-// Transport returns a new transport for requests to other nodes. It rejects revoked nodes when it
-// connects.
-func (t *TLS) Transport() *http.Transport {
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return sched.DialWith(ctx, &net.Dialer{Control: machine.KeepReserve}, network, address)
-	}
-	// Without pings, requests would keep using a dead HTTP/2 connection.
-	others := &http.Transport{
-		DialContext:       dial,
-		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second},
-	}
-	if t.Secure() {
-		others.DialTLSContext = t.dial
-	} else if t.Token != "" {
-		plain := &http.Transport{DialContext: dial, DisableKeepAlives: true}
-		others.RegisterProtocol("http", asNode{&access.Transport{RoundTripper: plain, Token: t.Token}})
-	}
-	return others
-}
-
-// OneShotTransport is like Transport, but connects for each request. It checks the other node by
-// the current rules every time, and needs no closing.
-func (t *TLS) OneShotTransport() *http.Transport {
-	others := t.Transport()
-	others.DisableKeepAlives = true
-	return others
-}
-
-func (t *TLS) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	current := t.CurrentAPI().Clone()
-	current.NextProtos = []string{"h2", "http/1.1"}
-	conn, err := sched.DialWith(ctx, &tls.Dialer{NetDialer: &net.Dialer{Control: machine.KeepReserve}, Config: current}, network, address)
-	if secure, ok := conn.(*tls.Conn); ok && t.Revoked(secure.ConnectionState().PeerCertificates[0]) {
-		conn.Close()
-		return nil, &net.OpError{Op: "dial", Net: network, Addr: conn.RemoteAddr(), Err: transport.ErrCertificateRevoked}
-	}
-	return conn, err
-}
 
 // Certificate returns the certificate that other nodes see, or nil if it is not known.
 func (t *TLS) Certificate() *x509.Certificate {

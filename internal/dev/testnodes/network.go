@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -110,7 +111,7 @@ func (n *network) connect(to netip.AddrPort) (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	p := n.ports[to]
-	if p == nil || len(p.conns) == backlog {
+	if p == nil || p.blocked || len(p.conns) == backlog {
 		return nil, syscall.ECONNREFUSED
 	}
 	n.dialed++
@@ -128,6 +129,20 @@ type port struct {
 	conns   chan net.Conn
 	packets chan *memberlist.Packet
 	closed  chan struct{}
+	// blocked needs the network's lock.
+	blocked bool
+}
+
+// BlockPort refuses new connections to an open port in virtual time, as a firewall would.
+func BlockPort(t testing.TB, address string) {
+	t.Helper()
+	at, err := parseAddress(address)
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	if err != nil || shared.ports[at] == nil {
+		t.Fatalf("no port is open at %s: %v", address, err)
+	}
+	shared.ports[at].blocked = true
 }
 
 // Addr implements net.Listener.

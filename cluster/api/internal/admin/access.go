@@ -92,6 +92,8 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
+	// A command may have edited the file just now, and asked another node about it. Problem reports an error.
+	_, _ = a.Callers.Policy.Reload()
 	if _, err := a.Callers.Policy.Adopt(text); err != nil {
 		httpio.Invalid("%v", err).Write(w)
 		return
