@@ -64,7 +64,3 @@ func ReleasesOf(table *messages.Table) (releases []string) {
 	slices.Sort(releases)
 	return slices.Compact(releases)
 }
-
-// LeavingSuffix turns the name of an access file into that of its marker. A node that leaves the cluster creates the marker, so
-// that the commands that edit the file can tell that the edit may reach no other node.
-const LeavingSuffix = ".leaving"

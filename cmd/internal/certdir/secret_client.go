@@ -57,6 +57,23 @@ func clientTLS(authority *certs.Authority, admin bool) (*tls.Config, error) {
 	return c, err
 }
 
+// AnyNode makes a configuration accept any node of its cluster, whose certificate need not have the address that was dialed.
+func AnyNode(base *tls.Config) *tls.Config {
+	config := base.Clone()
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(s tls.ConnectionState) error {
+		between := x509.NewCertPool()
+		for _, c := range s.PeerCertificates[1:] {
+			between.AddCert(c)
+		}
+		if _, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: config.RootCAs, Intermediates: between}); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+		}
+		return nil
+	}
+	return config
+}
+
 // Rejection returns [ErrOutdated] or [ErrOtherCluster] if the secret caused the error of a connection, and otherwise nil.
 func (s *Secret) Rejection(err error) error {
 	if errors.Is(err, errCARemoved) {

@@ -2,8 +2,6 @@ package noderun
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"math/rand/v2"
 	"net/http"
@@ -99,24 +97,12 @@ func revisionOf(accessFile []byte) uint64 {
 	return f.Revision
 }
 
-// peerClient accepts any node of the secret's cluster, whose certificate need not have the address in --join.
 func peerClient(secret *certdir.Secret) (nodehttp.Client, error) {
 	config, err := secret.TLS(true)
 	if err != nil {
 		return nodehttp.Client{}, err
 	}
-	config.InsecureSkipVerify = true
-	config.VerifyConnection = func(s tls.ConnectionState) error {
-		between := x509.NewCertPool()
-		for _, c := range s.PeerCertificates[1:] {
-			between.AddCert(c)
-		}
-		if _, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: config.RootCAs, Intermediates: between}); err != nil {
-			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
-		}
-		return nil
-	}
-	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
+	transport := &http.Transport{TLSClientConfig: certdir.AnyNode(config), DisableKeepAlives: true}
 	return nodehttp.Client{Do: transport.RoundTrip, Secure: true, BytesMax: peerBytesMax}, nil
 }
 

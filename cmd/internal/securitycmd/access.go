@@ -2,11 +2,12 @@ package securitycmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -21,11 +22,14 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // accessPath holds the flags that select an access file.
-type accessPath struct{ file, certsDir string }
+type accessPath struct {
+	file, certsDir string
+	// addrs are nodes to ask, besides those that use the file.
+	addrs []string
+}
 
 func (p *accessPath) flags(c *cobra.Command) {
 	c.Flags().StringVar(&p.certsDir, "certs-dir", "certs", "directory with "+certdir.AccessFile)
@@ -37,7 +41,7 @@ func (p *accessPath) name() string {
 	return cmp.Or(p.file, filepath.Join(p.certsDir, certdir.AccessFile))
 }
 
-// nodeFileAdvice leads to the file that counts. A change of any other file succeeds, but has no effect.
+// nodeFileAdvice leads to the file that counts.
 const nodeFileAdvice = "run this command on a node, with its --certs-dir or --access-file; " +
 	"with a cluster secret, use --certs-dir DATA_DIR/certs"
 
@@ -49,23 +53,14 @@ func (p *accessPath) failed(err error) error {
 	return exit.Errorf(exit.Usage, "%w", err)
 }
 
-// checkMember fails if the file's node is leaving its cluster, or has left. consequence says what that means for the command.
-func (p *accessPath) checkMember(consequence string) error {
-	if _, err := os.Stat(p.name() + protocol.LeavingSuffix); err == nil {
-		return fmt.Errorf("the node that uses %s is leaving the cluster or has left, so %s; run this command on another node",
-			p.name(), consequence)
-	}
-	return nil
-}
-
 // Access returns the command 'access'.
 func Access(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "access",
 		Short: "Manage tokens and roles",
 		Long: `Manages the access file of a cluster, which says who may do what. The commands
-change the file on this machine; a running node uses it within seconds and
-passes it on to the other nodes.
+change the file on this machine. They then ask the node that uses it to pass the
+change on, and say which members obey it.
 
 Roles:
 ` + rolesText(),
@@ -143,9 +138,12 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
   ringmaster access token prometheus --role viewer > token
   ringmaster access token support --role viewer --read-state --expires 7d`,
 		Args: cli.Between(1, 1, "the name of the token"),
-		RunE: func(_ *cobra.Command, args []string) error { return createToken(env, &t, strings.TrimSpace(args[0])) },
+		RunE: func(c *cobra.Command, args []string) error {
+			return createToken(c.Context(), env, &t, strings.TrimSpace(args[0]))
+		},
 	}
 	t.path.flags(c)
+	addrFlag(c, &t.path.addrs)
 	f := c.Flags()
 	f.StringSliceVar(&t.roles, "role", nil, strings.Join(access.RoleNames(), ", ")+" or user; comma-separated or repeated")
 	f.StringSliceVar(&t.grant.Kinds, "kind", nil, "allow only these kinds of actors")
@@ -158,7 +156,7 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 	return c
 }
 
-func createToken(env *cli.Env, t *tokenConfig, name string) error {
+func createToken(ctx context.Context, env *cli.Env, t *tokenConfig, name string) error {
 	if err := access.CheckRoles(slices.DeleteFunc(slices.Clone(t.roles), func(role string) bool {
 		return role == access.RoleUser
 	})); err != nil {
@@ -169,9 +167,6 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	}
 	if name == "" {
 		return exit.Errorf(exit.Usage, "the name of the token is empty")
-	}
-	if err := t.path.checkMember("the token may reach no other node"); err != nil {
-		return err
 	}
 	t.grant.Roles = t.roles
 	warnUnknownNames(env, &t.grant)
@@ -184,7 +179,11 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	if t.tickets {
 		token.TicketKey = access.TicketKeyOf(secret)
 	}
-	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
+	change := accessChange{
+		noun: "the new token", edit: func(file string) error { return access.AddToken(file, token) },
+		inForce: func(f *access.File) bool { return findToken(f, hash) != nil },
+	}
+	if err := change.edit(t.path.name()); errors.Is(err, fs.ErrExist) {
 		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, "+
 			"create one with another name, then run 'ringmaster access revoke %s'", name, name)
 	} else if errors.Is(err, fs.ErrNotExist) {
@@ -192,8 +191,22 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	} else if err != nil {
 		return t.path.failed(err)
 	}
+	// A token that works nowhere yet harms nobody, and scripts create tokens for nodes that start later.
+	err = t.path.confirm(ctx, env, change)
+	if errors.Is(err, errRemoved) {
+		return err
+	} else if err != nil {
+		env.Say("warning: %v", err)
+	}
 	env.Say("token %s: %s. It is shown only once:", name, grantText(&t.grant))
 	fmt.Fprintln(env.Out, secret)
+	return nil
+}
+
+func findToken(f *access.File, hash access.Hash) *access.Token {
+	if at := slices.IndexFunc(f.Tokens, func(t access.Token) bool { return t.Hash == hash }); at >= 0 {
+		return &f.Tokens[at]
+	}
 	return nil
 }
 
@@ -244,60 +257,6 @@ func grantText(g *access.Grant) string {
 	return text
 }
 
-func accessRevokeCommand(env *cli.Env) *cobra.Command {
-	var path accessPath
-	var user bool
-	c := &cobra.Command{
-		Use:   "revoke NAME",
-		Short: "Revoke a token, certificate or end user",
-		Long: `Revokes the token with this name. If there is none, it revokes certificates:
-those with this name, or the one with this serial number. Open connections end
-within seconds, and so do the tickets that the token has issued.`,
-		Example: "  ringmaster access revoke web\n  ringmaster access revoke --user alice\n  ringmaster access revoke 0A:1B:2C",
-		Args:    cli.Between(1, 1, "the name of a token or certificate"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			result, err := revoke(&path, args[0], user)
-			if err != nil {
-				return path.failed(err)
-			}
-			// A removed node serves clients until it stops, so its own file needs the revocation, too.
-			if err := path.checkMember("the revocation may reach no other node"); err != nil {
-				return err
-			}
-			env.Say("%s", result)
-			return nil
-		},
-	}
-	path.flags(c)
-	c.Flags().BoolVar(&user, "user", false, "revoke the end user with this subject")
-	c.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		var names []string
-		if file, err := access.ReadFile(path.name()); err == nil && len(args) == 0 {
-			for _, t := range file.Tokens {
-				names = append(names, t.Name)
-			}
-		}
-		return names, cobra.ShellCompDirectiveNoFileComp
-	}
-	return c
-}
-
-// revoke edits the file, and describes the result.
-func revoke(path *accessPath, name string, user bool) (result string, err error) {
-	if user {
-		return fmt.Sprintf("user %q is revoked in %s, also for future tickets and OIDC tokens", name, path.name()),
-			access.RevokeUser(path.name(), name)
-	}
-	what, err := access.Revoke(path.name(), name)
-	if what == "certificate" {
-		// The file does not list the certificates that were issued, so an unknown name is no error.
-		return fmt.Sprintf("warning: no token was revoked, because %s has none named %q; "+
-			"that file now blocks certificates with this name or serial number\n"+
-			"If you meant a token, check its name, and %s", path.name(), name, nodeFileAdvice), err
-	}
-	return fmt.Sprintf("token %s is revoked", name), err
-}
-
 // accessView is an entry of an access file.
 type accessView struct {
 	Name string `json:"name"`
@@ -340,14 +299,12 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 		Short:   "List tokens, and the rules for certificates and identity providers",
 		Example: "  ringmaster access list\n  ringmaster access list -o json",
 		Args:    cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(c *cobra.Command, _ []string) error {
 			file, err := access.ReadFile(path.name())
 			if err != nil {
 				return path.failed(err)
 			}
-			if err := path.checkMember("the cluster may have other rules"); err != nil {
-				fmt.Fprintln(env.Err, "warning:", err)
-			}
+			file = path.current(c.Context(), env, file)
 			entries := accessEntries(file)
 			names := cli.Names(entries, func(e accessView) string { return e.Name })
 			return env.Print(&out, entries, func(p *term.Page) { showAccess(p, entries) }, names)
@@ -356,6 +313,25 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 	path.flags(c)
 	out.AddFlags(c)
 	return c
+}
+
+// current returns the file after its node has caught up, and warns if the cluster obeys other rules.
+func (p *accessPath) current(ctx context.Context, env *cli.Env, file *access.File) *access.File {
+	clients, _ := p.clients()
+	view, _, err := syncAccess(ctx, clients)
+	if err != nil {
+		return file // the list is that of the file, which needs no node
+	}
+	if again, err := access.ReadFile(p.name()); err == nil {
+		file = again
+	}
+	same := func(rules *access.File) bool { return reflect.DeepEqual(accessEntries(rules), accessEntries(file)) }
+	if view.Removed {
+		env.Say("warning: %s has left the cluster, which may have other rules; run this command on another node", view.Node)
+	} else if !obeys(view, same) {
+		env.Say("warning: %s obeys other rules than those of %s; it uses %s", view.Node, p.name(), view.File)
+	}
+	return file
 }
 
 func accessEntries(file *access.File) []accessView {

@@ -2,20 +2,14 @@ package securitycmd
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/lineage"
@@ -46,20 +40,20 @@ the old CA.`,
 			if d.finish {
 				return finishCA(c.Context(), env, &d)
 			}
-			return certsRenew(env, &d)
+			return certsRenew(c.Context(), env, &d)
 		},
 	}
 	certsFlags(c, &d.Dir)
 	f := c.Flags()
 	f.BoolVar(&d.ca, "ca", false, "also replace the CA")
 	f.BoolVar(&d.finish, "finish-ca", false, "remove the previous CA, after all nodes and clients have new certificates")
-	f.Var(cli.AddressesFlag(&d.addrs, nil), "addr", "node addresses; --finish-ca checks the certificates in use")
+	f.Var(cli.AddressesFlag(&d.addrs, nil), "addr", "nodes to ask for the certificates in use, besides those that use --certs-dir")
 	f.BoolVar(&d.force, "force", false, "with --finish-ca: do not check the running nodes")
 	c.MarkFlagsMutuallyExclusive("ca", "finish-ca")
 	return c
 }
 
-func certsRenew(env *cli.Env, d *certsRenewal) error {
+func certsRenew(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 	pairs, rotating, err := d.Renew(d.ca)
 	if err != nil {
 		return err
@@ -69,7 +63,16 @@ func certsRenew(env *cli.Env, d *certsRenewal) error {
 		p.Linef("renewed %s", pair.File())
 	}
 	renewalSteps(p, &d.Dir, pairs, rotating)
-	return env.Write(p)
+	if err := env.Write(p); err != nil || !d.ca {
+		return err
+	}
+	ca, err := certs.Open(d.Path)
+	if err != nil {
+		return err
+	}
+	issuer := ca.Certificate().Subject.String()
+	reportRotation(ctx, env, d, "switched to the new CA", func(n apitypes.NodeCAs) bool { return n.Issuer == issuer })
+	return nil
 }
 
 // renewalSteps says which files to copy, and how a change of the CA continues.
@@ -112,88 +115,10 @@ func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 			p.Linef("and start it with the current secret.")
 		}
 	}
-	return env.Write(p)
-}
-
-// noticeWithin is how long running nodes take at most to use new certificates.
-const noticeWithin = time.Minute
-
-// checkNodes returns an error unless all members use certificates of the issuer. Nodes have a
-// moment to notice new files.
-func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer string) error {
-	r := nodeapi.Remote{Addrs: d.addrs, CertsDir: d.Path, Timeout: cli.ViewTimeout}
-	c, err := r.NewClient()
-	if err != nil {
+	if err := env.Write(p); err != nil {
 		return err
 	}
-	defer c.Close()
-	const advice = "; --force skips this check"
-	next := time.NewTicker(time.Second)
-	defer next.Stop()
-	began := time.Now()
-	for waits := false; ; waits = true {
-		first, views, err := c.NodeViews(ctx)
-		if err != nil {
-			return exit.Errorf(exit.Code(err), "cannot check the certificates in use: %w%s", err, advice)
-		}
-		if err := checkFollowers(first.Members, views, issuer); err != nil {
-			return exit.Errorf(exit.Code(err), "%w%s", err, advice)
-		}
-		old := usesOther(views, issuer)
-		if old == "" {
-			return nil
-		}
-		if time.Since(began) > noticeWithin {
-			return exit.Errorf(exit.Check, "%s; copy its new files first%s", old, advice)
-		}
-		if !waits {
-			env.Say("%s; waiting up to %v for its new one", old, noticeWithin)
-		}
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
-// checkFollowers names the nodes that get no certificate of the issuer, however long the command waits.
-func checkFollowers(members []apitypes.MemberStatus, views map[string]*apitypes.Status, issuer string) error {
-	var problems []string
-	code := exit.Check
-	for i := range members {
-		m := &members[i]
-		view := views[m.NodeID]
-		switch {
-		case m.Standing == apitypes.StandingFormer && (view == nil || otherIssuer(view, issuer) != ""):
-			problems = append(problems, m.Name+" was removed from the cluster, so it gets no new certificate; stop it first")
-		case view == nil: // a node that has left gossip is still a member
-			code = exit.Unavailable
-			problems = append(problems, m.Name+" does not answer, so its certificate is unknown; start it first")
-		}
-	}
-	if len(problems) == 0 {
-		return nil
-	}
-	return exit.Errorf(code, "%s", strings.Join(problems, "; "))
-}
-
-// usesOther names a node whose certificate is of another issuer, or returns "".
-func usesOther(views map[string]*apitypes.Status, issuer string) string {
-	for _, id := range slices.Sorted(maps.Keys(views)) {
-		if other := otherIssuer(views[id], issuer); other != "" {
-			return fmt.Sprintf("%s still uses a certificate from %s", views[id].Name, other)
-		}
-	}
-	return ""
-}
-
-// otherIssuer returns the issuer of a node's certificate, or "" if it is the given one.
-func otherIssuer(view *apitypes.Status, issuer string) string {
-	for _, used := range view.Certificates {
-		if used.Certificate == "node" && used.Issuer != issuer {
-			return used.Issuer
-		}
-	}
-	return ""
+	finished := func(n apitypes.NodeCAs) bool { return n.Issuer == issuer && len(n.Previous) == 0 }
+	reportRotation(ctx, env, d, "removed the previous CA", finished)
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // JoinToken returns the command 'join-token'.
@@ -67,6 +68,12 @@ func createJoinToken(ctx context.Context, env *cli.Env, c *nodeapi.Client, m *en
 	return &cli.Result{Value: result, Text: func(p *term.Page) { p.Data(result.Command) }, Names: cli.Name(result.ID)}, nil
 }
 
+// joinTokens are the tokens of all nodes but those in Unanswered.
+type joinTokens struct {
+	enroll.TokensView
+	Unanswered []string `json:"unanswered,omitempty"`
+}
+
 func joinTokenListCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
 	c := &cobra.Command{
@@ -76,12 +83,15 @@ func joinTokenListCommand(env *cli.Env) *cobra.Command {
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				t, err := nodeapi.Get[enroll.TokensView](ctx, c, enroll.TokensPath)
+				t, err := nodeapi.Get[joinTokens](ctx, c, enroll.TokensPath)
 				if err != nil {
 					return nil, err
 				}
+				if len(t.Unanswered) > 0 {
+					env.Say("warning: the list lacks any tokens that were created on %s, which did not answer", english.Nodes(t.Unanswered))
+				}
 				ids := cli.Names(t.Tokens, func(token enroll.TokenView) string { return token.ID })
-				return &cli.Result{Value: t, Text: func(p *term.Page) { tokensText(p, &t) }, Names: ids}, nil
+				return &cli.Result{Value: t, Text: func(p *term.Page) { tokensText(p, &t.TokensView) }, Names: ids}, nil
 			})
 		},
 	}
