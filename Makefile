@@ -255,9 +255,10 @@ upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back
 	$(GO) test ./cluster/chaos -count=1 -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestReleasedPackages$$' -args -clients.releases='$(RELEASE)' -clients.commands=1000
 
-life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story; SECRET=true uses a cluster secret
+life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story; SECRET=true uses a cluster secret, and FIREWALL=true a firewall
 	@case '$(LIFE)' in [1-9]* | 0*[1-9]*) ;; *) echo 'LIFE must be a duration above zero, such as 5m'; exit 1 ;; esac
-	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED) -life.secret=$(or $(SECRET),false)
+	$(GO) test $(if $(filter true,$(FIREWALL)),-exec 'unshare --net') ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' \
+	  -args -life.duration=$(LIFE) -life.seed=$(SEED) -life.secret=$(or $(SECRET),false) -life.firewall=$(or $(FIREWALL),false)
 
 soak: ## run all features on three nodes without faults for SOAK=130m, and check that memory, rows and disk level off
 	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestSoak$$' -args -life.soak=$(SOAK)

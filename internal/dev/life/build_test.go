@@ -20,7 +20,7 @@ func (l *life) build() {
 	}
 	l.current = l.site.path("current") // a failure keeps it
 	testkit.BuildAt(l.t, appFolder+"/program", l.current)
-	if *only == "" {
+	if *only == "" && !*secret && !*firewall {
 		l.released = testkit.OpenRelease(l.t, l.newestRelease()).Build(l.t, appFolder+"/program", appFolder)
 	}
 }

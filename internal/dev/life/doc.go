@@ -14,6 +14,7 @@
 //	copies agree  Queries, lists, indexes, an export, a mirror, a new backup and the archive show the same.
 //	erased        Erased text is in no file of a node, and in no new copy.
 //	true          Commands report what they did. The advice of status, followed literally, ends in HEALTHY.
+//	              Every node refuses every token and ticket that was revoked.
 //	flat          With old data deleted, memory, disk, goroutines and descriptors stay near their first level.
 //
 // An action may excuse a loss only if the manual does, and the test prints how often each excuse was used.

@@ -1,10 +1,15 @@
 package life
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
@@ -78,10 +83,57 @@ func (l *life) grant() {
 	l.must(os.WriteFile(ticket, []byte(issued.stdout), 0o600))
 	credentials := [][]string{withToken, {"--certs-dir", anonymous, "--token-file", ticket}, {"--certs-dir", certificate}}
 	l.awaitExit(cmd.ExitOK, credentials)
-	l.run("access", "revoke", name, "--certs-dir", l.site.authorityDir())
-	l.run("access", "revoke", name+"-client", "--certs-dir", l.site.authorityDir())
+	l.revoke(name, credentials[:2]...)
+	l.revoke(name+"-client", credentials[2])
+	l.revoked[name] = strings.TrimSpace(created.stdout)
+	l.revoked["the ticket of "+name] = strings.TrimSpace(issued.stdout)
 	l.awaitExit(cmd.ExitForbidden, credentials)
 	l.must(os.RemoveAll(certificate))
+}
+
+var inForceOn = regexp.MustCompile(`(?m)^in force on (.*)$`)
+
+// revoke revokes a name. No node that the command names may accept the credentials from then on.
+func (l *life) revoke(name string, credentials ...[]string) {
+	o := l.insist("access", "revoke", name, "--certs-dir", l.site.authorityDir())
+	named := inForceOn.FindStringSubmatch(o.stderr)
+	if named == nil {
+		l.must(fmt.Errorf("true: the command names no node that obeys: %s", o))
+		return
+	}
+	for _, node := range l.site.members {
+		if !slices.Contains(strings.Fields(strings.ReplaceAll(named[1], ",", "")), node) {
+			continue
+		}
+		for _, flags := range credentials {
+			call := append([]string{"call", "account/any", "State", "--addr", l.site.addressOf(node)}, flags...)
+			if accepted := l.attempt(l.ctx, call...); accepted.code == cmd.ExitOK {
+				l.must(fmt.Errorf("true: %s accepts %s after %s", node, name, o))
+			}
+		}
+	}
+}
+
+// checkRevocations checks every revoked token and ticket on every node.
+func (l *life) checkRevocations() {
+	for name, token := range l.revoked {
+		for _, node := range l.site.members {
+			var accepted bool
+			l.await("true: that "+node+" refuses "+name, func() error {
+				header := http.Header{"Authorization": {"Bearer " + token}}
+				const query = "/v1/actors/account/any/State"
+				_, err := l.site.request(l.ctx, http.MethodPost, l.site.addressOf(node), query, header, []byte("{}"))
+				accepted = err == nil
+				if accepted || errors.Is(err, errUnauthenticated) {
+					return nil
+				}
+				return err
+			})
+			if accepted {
+				l.must(fmt.Errorf("true: %s accepts %s, which is revoked", node, name))
+			}
+		}
+	}
 }
 
 // awaitExit waits until a query with each of some credentials has an exit code at every node.

@@ -51,6 +51,7 @@ func (l *life) checkLaws() {
 	l.checkRooms(c)
 	l.checkHalls(c)
 	l.checkLocks(c)
+	l.checkRevocations()
 	l.await("flat", l.checkLevels)
 }
 

@@ -26,6 +26,7 @@ var (
 	seedFlag = flag.String("life.seed", "", "seed of the story; default: a random one")
 	only     = flag.String("life.actions", "", "take these actions in this order, separated by commas, in a new cluster of this source")
 	secret   = flag.Bool("life.secret", false, "start a cluster of this source with a cluster secret")
+	firewall = flag.Bool("life.firewall", false, "close the nodes' ports for clients to each other; needs a new network namespace")
 	programs = flag.String("life.programs", "", "builds of app/program with this source and with the newest release, separated by a comma")
 	sampled  = flag.Int("life.sampled", 3000, "number of turns that a rehearsal on real requests compares")
 	patience = flag.Duration("life.patience", 3*time.Minute, "limit of each wait; long, because tests share the machine")
@@ -61,6 +62,8 @@ type life struct {
 	endpoints map[string]string
 	// secrets are all texts that the operator has erased, and forgotten those that handlers erased in the previous step.
 	secrets, forgotten []string
+	// revoked are the tokens and tickets that the operator has revoked, by their names.
+	revoked map[string]string
 
 	coverage *coverage
 	levels   levels
@@ -81,13 +84,22 @@ func TestLife(t *testing.T) {
 			t.Fatalf("-life.seed: %v", err)
 		}
 	}
-	t.Logf("repeat this story with: make life SEED=%d LIFE=%v SECRET=%t", seed, *duration, *secret)
+	t.Logf("repeat this story with: make life SEED=%d LIFE=%v SECRET=%t FIREWALL=%t", seed, *duration, *secret, *firewall)
+	if *firewall {
+		if err := raiseFirewall(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
 	l := newLife(t, seed)
 	t.Logf("its files are in %s; a failure or an interruption keeps them", l.site.dir)
 	l.build()
 	end := time.Now().Add(*duration)
-	if *only != "" || *secret {
+	if *only != "" || *secret || *firewall {
 		l.found(l.current, firstNodes)
+		if *firewall {
+			l.checkFirewall()
+			l.take(actionNamed(t, "grant")) // each later action must keep its revocations
+		}
 		for name := range strings.FieldsFuncSeq(*only, func(r rune) bool { return r == ',' }) {
 			l.take(actionNamed(t, strings.TrimSpace(name)))
 		}
@@ -122,8 +134,9 @@ func newLife(t *testing.T, seed uint64) *life {
 	}
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), ledger: &ledger{}, coverage: newCoverage(t),
-		site:   &site{dir: dir, joinTokens: map[string]string{}, allUseSecret: *secret},
+		site:   &site{dir: dir, joinTokens: map[string]string{}, allUseSecret: *secret, firewall: *firewall},
 		events: &inbox{secret: webhook.NewSecret(), received: map[place]bool{}}, mirrors: map[string]*mirror{},
+		revoked: map[string]string{},
 	}
 	l.story, err = os.Create(l.site.path("story.txt"))
 	l.must(err)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cmd"
 )
@@ -144,11 +145,17 @@ func (l *life) joinWithToken() {
 	delete(l.site.joinTokens, node)
 }
 
-// joinWithSecret adds a node that issues its own certificate, and removes it again.
+// joinWithSecret adds a node that issues its own certificate, and removes it again. Its secret has a token that was revoked since.
 func (l *life) joinWithSecret() {
+	former := "former" + strconv.Itoa(l.step)
+	token := l.run("access", "token", former, "--role", "admin", "--certs-dir", l.site.authorityDir())
 	l.storeSecret("--certs-dir", l.site.authorityDir())
+	l.revoke(former)
+	l.revoked[former] = strings.TrimSpace(token.stdout)
 	l.site.secretNode = l.spareMachine()
 	l.join(l.site.secretNode)
+	l.checkRevocations()
+	l.storeSecret("--certs-dir", l.site.authorityDir()) // a restore into a new cluster would bring the token back
 	l.heal()
 	l.removeNode(l.site.secretNode)
 	l.site.secretNode = ""

@@ -55,7 +55,8 @@ func (l *life) attempt(ctx context.Context, args ...string) outcome {
 	defer cancel()
 	release, _ := json.Marshal(l.site.deployed.release)
 	var stdout, stderr bytes.Buffer
-	c := exec.CommandContext(ctx, l.site.deployed.program, args...)
+	line := l.site.commandLine(args)
+	c := exec.CommandContext(ctx, line[0], line[1:]...)
 	c.Dir = l.site.dir
 	c.Stdout, c.Stderr = &stdout, &stderr
 	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RINGMASTER_") })

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -54,6 +55,8 @@ type site struct {
 	// allUseSecret: the cluster has started with a cluster secret. secretNode is a node that has one in another cluster.
 	allUseSecret bool
 	secretNode   string
+	// firewall keeps the nodes from each other's ports for clients.
+	firewall bool
 	// debugPorts is the first of the ports for profiles.
 	debugPorts int
 }
@@ -109,7 +112,10 @@ func (s *site) deploy(d deployment) error {
 	if d.logPipe != "" {
 		script += fmt.Sprintf("exec >'%s' 2>&1\n", d.logPipe)
 	}
-	script += fmt.Sprintf("exec '%s' \"$@\"\n", d.program)
+	if s.firewall {
+		script += behindFirewall
+	}
+	script += fmt.Sprintf("exec $machine '%s' \"$@\"\n", d.program)
 	return os.WriteFile(s.path("start"), []byte(script), 0o600)
 }
 
@@ -170,6 +176,8 @@ func (s *site) adminTLS() *tls.Config {
 	return config
 }
 
+var errUnauthenticated = errors.New("the node refuses the credentials")
+
 // request sends a request to a node as the administrator, and returns the body of a successful response.
 func (s *site) request(ctx context.Context, method, address, path string, header http.Header, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+address+path, bytes.NewReader(body))
@@ -185,6 +193,9 @@ func (s *site) request(ctx context.Context, method, address, path string, header
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
+	if response.StatusCode == http.StatusUnauthorized {
+		return text, fmt.Errorf("%s %s: %w", method, path, errUnauthenticated)
+	}
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, strings.TrimSpace(string(text)))
 	}
