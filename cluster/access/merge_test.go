@@ -2,10 +2,12 @@ package access_test
 
 import (
 	"bytes"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"math/big"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -301,4 +303,25 @@ func TestConcurrentCommands(t *testing.T) {
 	commands.Wait()
 	all[0].must(nil, errors.Join(errs...))
 	settle(t, all, valid)
+}
+
+func TestFileWithoutRevisionLiftsNoRevocation(t *testing.T) {
+	m := members(t, 1, "revision: 1\n")[0]
+	m.add("web", "secret")
+	m.must(access.Revoke(m.file, "web"))
+	m.must(access.Revoke(m.file, "old-laptop"))
+	m.must(m.Reload())
+	whole := regexp.MustCompile(`revision: \d+\n`).ReplaceAllString(m.text(), "")
+	laptop := &x509.Certificate{DNSNames: []string{"old-laptop"}, SerialNumber: big.NewInt(1)}
+	for _, text := range []string{"", "# all gone\n", strings.Replace(whole, "revoked: true", "revoked: false", 1)} {
+		m.write(text)
+		if _, err := m.Reload(); err == nil || !strings.Contains(err.Error(), "lost its revision") {
+			t.Errorf("%q: got %v, want a refusal", text, err)
+		}
+		if m.accepts("secret") || !m.Revoked(laptop) {
+			t.Errorf("%q has lifted a revocation", text)
+		}
+	}
+	m.write(whole)
+	m.must(m.Reload())
 }

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -87,8 +90,11 @@ func (s *store) read() {
 // after returns the version that results from a new text of the file.
 func (s *store) after(text []byte) (*version, error) {
 	next, err := parseVersion(text)
-	if err != nil || next.history == nil || s.current == nil || s.current.history == nil {
+	if err != nil || s.current == nil || s.current.history == nil {
 		return next, err
+	}
+	if next.history == nil {
+		return next, checkKeepsRevocations(s.current.file, next.file)
 	}
 	before, err := Parse(s.seen)
 	if err != nil {
@@ -108,6 +114,23 @@ func (s *store) after(text []byte) (*version, error) {
 		h = h.record(settingsOf(before), next.file, next.file.Revision > before.Revision)
 	}
 	return resolve(h, next, s.current)
+}
+
+// checkKeepsRevocations refuses a file that has lost a revocation along with its revision, as one that an editor has emptied. Without
+// a revision there is no history, which keeps revocations through other mistakes.
+func checkKeepsRevocations(before, after *File) error {
+	now := settingsOf(after)
+	for _, path := range slices.Sorted(maps.Keys(settingsOf(before))) {
+		if !isRevocation(path) || now[path] != "" {
+			continue
+		}
+		// A token that is gone works no more than a revoked one.
+		if entry := strings.TrimSuffix(path, revokedField); now[entry] != "" || !strings.HasPrefix(path, tokensList) {
+			return fmt.Errorf("it has lost its revision and the revocation of %s; restore both, or add 'revision: %d' to accept the change",
+				entry, before.Revision+1)
+		}
+	}
+	return nil
 }
 
 // write stores the rules in force. A file with a mistake is left for its author to correct.
