@@ -2,6 +2,7 @@ package noderun
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"math/rand/v2"
 	"net/http"
@@ -60,8 +61,6 @@ func (n *secretNode) checkPeers(ctx context.Context, secret *certdir.Secret, pee
 	if err != nil {
 		return "", exit.With(exit.Usage, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
 	peers = slices.Clone(peers)
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
 	answers := make([]peerAnswer, min(len(peers), peersCheckedMax))
@@ -108,28 +107,51 @@ func peerClient(secret *certdir.Secret) (nodehttp.Client, error) {
 
 // askPeer asks the node at an address of --join. That is its port for clients, or for gossip, which is usually two above.
 func askPeer(ctx context.Context, client nodehttp.Client, secret *certdir.Secret, at netip.AddrPort, hasAccessFile bool) peerAnswer {
+	if answer, answered := askClientPort(ctx, client, secret, at, hasAccessFile); answered {
+		return answer
+	}
+	// A firewall may close that port to nodes. The handshake at the port for links shows the CA, though not the gossip key.
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	config, err := secret.TLS(true)
+	if err != nil {
+		return peerAnswer{} // peerClient has reported it
+	}
+	links := netip.AddrPortFrom(at.Addr(), at.Port()-gossipOffset+peerOffset)
+	conn, err := (&tls.Dialer{Config: certdir.AnyNode(config)}).DialContext(ctx, "tcp", links.String())
+	if err == nil {
+		conn.Close()
+	}
+	return peerAnswer{rejection: secret.Rejection(err), rotated: "CA"}
+}
+
+func askClientPort(
+	ctx context.Context, client nodehttp.Client, secret *certdir.Secret, at netip.AddrPort, hasAccessFile bool,
+) (_ peerAnswer, answered bool) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
 	for _, port := range []uint16{at.Port() - gossipOffset, at.Port()} {
 		address := netip.AddrPortFrom(at.Addr(), port).String()
 		var member keyring.Member
 		err := client.Get(ctx, address, keyring.NodePath, &member)
 		if rejection := secret.Rejection(err); rejection != nil {
-			return peerAnswer{rejection: rejection, rotated: "CA"}
+			return peerAnswer{rejection: rejection, rotated: "CA"}, true
 		}
 		switch {
 		case err != nil:
 			continue
 		case !keysFit(keyIDs(secret), member.Keys):
-			return peerAnswer{rejection: certdir.ErrOutdated, rotated: "gossip key"}
+			return peerAnswer{rejection: certdir.ErrOutdated, rotated: "gossip key"}, true
 		case hasAccessFile:
-			return peerAnswer{}
+			return peerAnswer{}, true
 		}
 		// No node adopts a file without a revision, but each answers with its own. Nodes also exchange their files later.
 		request := nodehttp.Request{Method: http.MethodPost, Address: address, Path: apitypes.AccessFilePath, Body: []byte("revision: 0\n")}
 		if _, text, err := client.Read(ctx, request); err == nil {
-			return peerAnswer{accessFile: text}
+			return peerAnswer{accessFile: text}, true
 		}
 	}
-	return peerAnswer{}
+	return peerAnswer{}, false
 }
 
 // keyIDs returns the IDs of a secret's gossip keys. The node's start reports a file that it can't parse.
