@@ -67,7 +67,8 @@ func release(edit func(*descriptorpb.DescriptorProto)) protoreflect.MessageType 
 
 // Files returns the file of a release of [Specimen], after its imports.
 func Files(t protoreflect.MessageType) *descriptorpb.FileDescriptorSet {
-	file, set := t.Descriptor().ParentFile(), &descriptorpb.FileDescriptorSet{}
+	file := t.Descriptor().ParentFile()
+	set := &descriptorpb.FileDescriptorSet{}
 	for i := range file.Imports().Len() {
 		set.File = append(set.File, protodesc.ToFileDescriptorProto(file.Imports().Get(i)))
 	}

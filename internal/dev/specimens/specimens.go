@@ -56,7 +56,9 @@ func (g *Generator) Text() string {
 }
 
 // Bytes returns a text, or bytes that are not UTF-8.
-func (g *Generator) Bytes() []byte { return []byte(pick(g, g.Text(), "\xff\xfe", "\xfb\xef\xbe", "\x00\x80")) }
+func (g *Generator) Bytes() []byte {
+	return []byte(pick(g, g.Text(), "\xff\xfe", "\xfb\xef\xbe", "\x00\x80"))
+}
 
 // Specimen returns a message with about a third of its fields set.
 func (g *Generator) Specimen() *Specimen {
