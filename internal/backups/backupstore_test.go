@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"archive/tar"
 	"bytes"
 	"crypto/sha256"
 	"errors"
@@ -336,6 +337,33 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 		if text, err := os.ReadFile(Join(dir, name)); string(text) != "mine" || string(s.Get(name)) != "mine" {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestFilesOfFileManagersAreIgnored(t *testing.T) {
+	s := s3test.Start(t)
+	dir := t.TempDir()
+	write(t, s.Location("b"), 1, "rows")
+	write(t, Join(dir, "b"), 1, "rows")
+	for _, name := range []string{"b/.DS_Store", "b/Thumbs.db", "b/desktop.ini", "b/._manifest.json", ".DS_Store", "._b.tar"} {
+		s.Put(name, []byte("icons"))
+		check(t, os.WriteFile(Join(dir, name), []byte("icons"), 0o600))
+	}
+	var packed bytes.Buffer
+	w := tar.NewWriter(&packed)
+	check(t, errors.Join(w.AddFS(os.DirFS(Join(dir, "b"))), w.Close()))
+	copied := Join(t.TempDir(), "b.tar")
+	check(t, os.WriteFile(copied, packed.Bytes(), 0o600))
+	wantContent(t, copied, "rows")
+
+	for _, location := range []string{dir, s.Location("")} {
+		wantStates(t, location, "b:complete")
+		wantContent(t, Join(location, "b"), "rows")
+		check(t, Delete(t.Context(), Join(location, "b")))
+		wantStates(t, location, "")
+	}
+	if _, err := os.Stat(Join(dir, "b")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the directory of the deleted backup: got %v", err)
 	}
 }
 

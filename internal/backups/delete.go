@@ -83,8 +83,11 @@ func deletePath(path string) error {
 			return ignoreMissing(err)
 		}
 		names := slices.Clone(deletedFirst)
+		hasOthers := slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+			return !isFileName(e.Name()) && (e.IsDir() || !isClutter(e.Name()))
+		})
 		for _, e := range entries {
-			if isFileName(e.Name()) {
+			if isFileName(e.Name()) || !hasOthers {
 				names = append(names, e.Name())
 			}
 		}
@@ -93,7 +96,7 @@ func deletePath(path string) error {
 				return err
 			}
 		}
-		if len(names)-len(deletedFirst) < len(entries) {
+		if hasOthers {
 			return nil // the directory keeps its other files
 		}
 	}

@@ -19,6 +19,9 @@ import (
 // manifest and the checksums, and the two files that encryption adds.
 const filesMax = PartitionsMax + 1 + 2 + 2
 
+// namesMax limits the scan of a directory. It has room for the "._" file that macOS may add for each file, and for other clutter.
+const namesMax = 2*filesMax + 32
+
 // file is a stored file.
 type file struct {
 	size int64
@@ -65,9 +68,17 @@ func (s *stored) reject(format string, args ...any) {
 	}
 }
 
+// isClutter reports whether a file manager or a tar program has added a file or folder by itself.
+func isClutter(name string) bool {
+	name = strings.ToLower(strings.TrimSuffix(name, "/"))
+	return strings.HasPrefix(name, "._") ||
+		slices.Contains([]string{".ds_store", "thumbs.db", "ehthumbs.db", "desktop.ini", ".directory", "__macosx", "@eadir"}, name)
+}
+
 // accepts reports whether a file belongs to the backup.
 func (s *stored) accepts(name string, regular bool) bool {
 	switch {
+	case isClutter(name):
 	case !regular:
 		s.reject("%.100q is not a regular file", name)
 	case !isFileName(name):
@@ -153,7 +164,7 @@ func (s *stored) scanDirectory(path string) error {
 		return err
 	}
 	defer dir.Close()
-	names, err := dir.Readdirnames(filesMax + 1)
+	names, err := dir.Readdirnames(namesMax)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
