@@ -169,6 +169,7 @@ func Define(kind string, options ...Option) *Behavior {
 	b.defineIndexes()
 	b.checkOptions()
 	b.checkSchedules()
+	protocol.DeclareKind(kind, b.state.Descriptor())
 	b.hints.Declared = library.Declared{
 		Topics: protocol.TopicTokens(), Grace: b.presence.grace,
 		MaxReply: b.replyBytesMax, MaxValue: b.valueBytesMax, MaxEffects: b.effectsBytesMax,

@@ -38,6 +38,9 @@ type Bucket[V proto.Message] struct{ name string }
 // NewBucket returns the token of a bucket. The name is unique within the kind: 1 to 63 characters
 // of a-z, 0-9, _ and -, starting with a letter. NewBucket panics if the name is invalid or V is not
 // a generated message.
+//
+// Kinds may use one name for different types. Exports and change feeds then take the token that is nearest to a kind's
+// [Define], so create each one in the function, file or package that defines only its kind.
 func NewBucket[V proto.Message](name string) Bucket[V] {
 	var zero V
 	if any(zero) == nil {

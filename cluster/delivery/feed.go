@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"sync"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -88,7 +91,13 @@ func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBat
 }
 
 // valueTypes maps the buckets of a kind to the types of their values, and the empty name to the type of its states.
-type valueTypes map[string]protoreflect.MessageType
+type valueTypes map[string]schema.Bucket
+
+func valueTypesOf(b *actors.Behavior) valueTypes {
+	types := schema.Buckets(b)
+	types[""] = schema.Bucket{Own: b.State(), InFiles: true}
+	return types
+}
 
 // typesOf returns the types that an export of a kind uses; none if this node lacks the kind.
 func (s *Service) typesOf(kind string) valueTypes {
@@ -98,8 +107,7 @@ func (s *Service) typesOf(kind string) valueTypes {
 	types := valueTypes{}
 	for _, b := range s.engine.Kinds() {
 		if b.Kind() == kind {
-			types = schema.BucketTypes(b)
-			types[""] = b.State()
+			types = valueTypesOf(b)
 		}
 	}
 	s.types.Store(kind, types)
@@ -131,18 +139,53 @@ func (t valueTypes) change(batch *messages.ChangeBatch, c *messages.Change) *web
 
 // value returns the JSON form of a change's value, and the binary form unless the JSON has all of it.
 func (t valueTypes) value(c *messages.Change) (text json.RawMessage, binary []byte) {
-	if t[c.GetBucket()] == nil {
+	bucket := t[c.GetBucket()]
+	mt := bucket.TypeOf(c.GetValue())
+	if mt == nil {
 		return nil, c.GetValue()
 	}
-	m := t[c.GetBucket()].New().Interface()
+	m := mt.New().Interface()
 	if (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(c.GetValue(), m) != nil {
 		return nil, c.GetValue()
 	}
 	text, err := apitypes.ProtoJSON(m)
-	if err != nil || proto.Size(m) != len(c.GetValue()) {
+	// Endpoints that were written for 0.6.0 expect the binary form of the types that it did not find.
+	expected := !bucket.InFiles || mt != bucket.Own
+	if err != nil || expected || proto.Size(m) != len(c.GetValue()) || changesInJSON(m, text) {
 		return text, c.GetValue()
 	}
 	return text, nil
+}
+
+// inexactTypes remembers the results of hasInexactField, by descriptor.
+var inexactTypes sync.Map
+
+// hasInexactField reports whether a type has an Any, whose JSON omits unknown fields, or a Value, which is null when it is unset.
+func hasInexactField(md protoreflect.MessageDescriptor, seen map[protoreflect.FullName]bool) bool {
+	if seen[md.FullName()] || md.FullName().Parent() == "google.protobuf" {
+		return md.FullName() == "google.protobuf.Any" || md.FullName() == "google.protobuf.Value"
+	}
+	seen[md.FullName()] = true
+	for i := range md.Fields().Len() {
+		if nested := md.Fields().Get(i).Message(); nested != nil && hasInexactField(nested, seen) {
+			return true
+		}
+	}
+	return false
+}
+
+// changesInJSON reports whether a message reads back as another. Reading is slow, so it reads only the types that may.
+func changesInJSON(m proto.Message, text []byte) bool {
+	md := m.ProtoReflect().Descriptor()
+	inexact, known := inexactTypes.Load(md)
+	if !known {
+		inexact, _ = inexactTypes.LoadOrStore(md, hasInexactField(md, map[protoreflect.FullName]bool{}))
+	}
+	if !inexact.(bool) {
+		return false
+	}
+	back := m.ProtoReflect().New().Interface()
+	return protojson.Unmarshal(text, back) != nil || !proto.Equal(back, m)
 }
 
 func hashText(position uint64) string { return fmt.Sprintf("%016x", position) }

@@ -27,10 +27,17 @@ func (e environment) Schema(kind string) uint64 {
 func (t valueTypes) schema() uint64 {
 	hash := fnv.New64a()
 	w := schemaWriter{hash, map[protoreflect.FullName]int{}}
-	for _, bucket := range slices.Sorted(maps.Keys(t)) {
-		if t[bucket] != nil {
-			fmt.Fprintf(w, "%q", bucket)
-			w.message(t[bucket].Descriptor())
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		// A change to the buckets of unrelated kinds must not copy the feed.
+		if bucket := t[name]; bucket.InFiles || bucket.Near {
+			types := bucket.Shared
+			if bucket.Own != nil {
+				types = []protoreflect.MessageType{bucket.Own}
+			}
+			for _, mt := range types {
+				fmt.Fprintf(w, "%q", name)
+				w.message(mt.Descriptor())
+			}
 		}
 	}
 	return hash.Sum64()

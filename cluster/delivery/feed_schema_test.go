@@ -32,7 +32,9 @@ func schemaOfFile(t *testing.T, text string) uint64 {
 	}
 	state := file.Messages().Get(0)
 	line := file.Messages().Get(1)
-	return valueTypes{"": dynamicpb.NewMessageType(state), "lines": dynamicpb.NewMessageType(line)}.schema()
+	return valueTypes{
+		"": {Own: dynamicpb.NewMessageType(state), InFiles: true}, "lines": {Own: dynamicpb.NewMessageType(line), Near: true},
+	}.schema()
 }
 
 func TestSchemaFollowsTheJSON(t *testing.T) {

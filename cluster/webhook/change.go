@@ -49,7 +49,7 @@ type Change struct {
 	Entry     []byte `json:"entry_base64,omitempty"`
 	EntryText string `json:"entry,omitempty"`
 	// Value is the state or the entry's value as JSON. Binary has its protobuf encoding if the node can't convert
-	// all of it.
+	// all of it, or if the type is not in the proto files of the kind's methods.
 	Value  json.RawMessage `json:"value,omitempty"`
 	Binary []byte          `json:"value_base64,omitempty"`
 	// BehaviorVersion is the version of the behavior that wrote the state.

@@ -2,15 +2,15 @@ package schema
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // This file describes the messages of a kind or a whole program with protobuf's own
@@ -24,9 +24,11 @@ type Kind struct {
 	Kind    string `json:"kind"`
 	Version uint64 `json:"version"`
 	State   string `json:"state"`
-	// Buckets maps the program's buckets to their value types, if these types are in Files. The kind need not
+	// Buckets maps the program's buckets to their value types in this kind, as far as these are known. The kind need not
 	// use all these buckets.
 	Buckets map[string]string `json:"buckets"`
+	// SharedBuckets lists all types of each name that the program uses for several. Older programs omit it.
+	SharedBuckets map[string][]string `json:"shared_buckets,omitempty"`
 	// Requests maps each command that clients may call to its request type.
 	Requests map[string]string `json:"requests"`
 	// Replies maps each method to its reply type. Older programs omit it.
@@ -40,6 +42,7 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 	k := &Kind{
 		Kind: b.Kind(), Version: b.Version(), State: string(b.State().Descriptor().FullName()),
 		Buckets: map[string]string{}, Requests: map[string]string{}, Replies: map[string]string{},
+		SharedBuckets: map[string][]string{},
 	}
 	files := filesOf(b)
 	for _, m := range b.Methods() {
@@ -48,8 +51,18 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 			k.Requests[m.Name] = string(m.Request.Descriptor().FullName())
 		}
 	}
-	for bucket, md := range protocol.BucketTypes(files.has) {
-		k.Buckets[bucket] = string(md.FullName())
+	buckets := bucketsOf(b, files)
+	for _, name := range slices.Sorted(maps.Keys(buckets)) {
+		bucket := buckets[name]
+		if bucket.Own != nil {
+			k.Buckets[name] = string(bucket.Own.FullName())
+		}
+		for _, md := range bucket.Types {
+			files.add(md.ParentFile())
+			if len(bucket.Types) > 1 {
+				k.SharedBuckets[name] = append(k.SharedBuckets[name], string(md.FullName()))
+			}
+		}
 	}
 	var err error
 	k.Files, err = files.encode()
@@ -57,17 +70,6 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 		return nil, fmt.Errorf("encode the descriptors of %s: %w", b.Kind(), err)
 	}
 	return k, nil
-}
-
-// BucketTypes returns the value types of the buckets in [Kind.Buckets].
-func BucketTypes(b *actors.Behavior) map[string]protoreflect.MessageType {
-	types := map[string]protoreflect.MessageType{}
-	for bucket, md := range protocol.BucketTypes(filesOf(b).has) {
-		if t, err := protoregistry.GlobalTypes.FindMessageByName(md.FullName()); err == nil { // without it, values are binary
-			types[bucket] = t
-		}
-	}
-	return types
 }
 
 // filesOf returns the files with a behavior's state, requests and replies.

@@ -92,19 +92,19 @@ func (d *describer) kind(b *actors.Behavior) *messages.KindDescription {
 		}
 		slices.Sort(k.GetWorkflow().GetSignals())
 	} else {
-		k.Buckets = d.buckets()
+		k.Buckets = d.buckets(b)
 	}
 	return k
 }
 
-// buckets returns the types of the program's buckets. If kinds use one name with several types, it
-// takes the one in this kind's files.
-func (d *describer) buckets() map[string]string {
-	types := protocol.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return !OfEngine(md) })
-	maps.Copy(types, protocol.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return !OfEngine(md) && d.files.has(md) }))
+// buckets returns the types that the program's buckets have in a kind.
+func (d *describer) buckets(b *actors.Behavior) map[string]string {
+	buckets := protocol.BucketsOf(b.Kind(), b.State().Descriptor(), func(md protoreflect.MessageDescriptor) bool { return !OfEngine(md) })
 	names := map[string]string{}
-	for _, bucket := range slices.Sorted(maps.Keys(types)) {
-		names[bucket] = d.name(types[bucket])
+	for _, name := range slices.Sorted(maps.Keys(buckets)) {
+		if own := buckets[name].Own; own != nil {
+			names[name] = d.name(own)
+		}
 	}
 	return names
 }

@@ -77,16 +77,14 @@ func (t *Types) Differences(c Change) schema.Differences {
 		case to == nil:
 			all = append(all, schema.Difference{Path: turnview.EntryPath(from), Before: t.entryText(from)})
 		case !bytes.Equal(from.GetValue(), to.GetValue()):
-			value, _ := t.message(t.described.Buckets[to.GetBucket()])
-			all = append(all, schema.DiffEncoded(value, from.GetValue(), to.GetValue()).Under(turnview.EntryPath(to))...)
+			all = append(all, schema.DiffEncoded(t.entryType(to), from.GetValue(), to.GetValue()).Under(turnview.EntryPath(to))...)
 		}
 	}
 	return all
 }
 
 func (t *Types) entryText(e *Entry) string {
-	value, _ := t.message(t.described.Buckets[e.GetBucket()])
-	return schema.TextOf(value, e.GetValue())
+	return schema.TextOf(t.entryType(e), e.GetValue())
 }
 
 // StateJSON returns the JSON form of a state; nil if it has none.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -61,11 +62,10 @@ func (t *Types) AppendEntry(line []byte, key string, e *Entry) (_ []byte, binary
 	} else {
 		line = appendBase64(line, "entry", e.GetKey())
 	}
-	name := t.described.Buckets[e.GetBucket()]
-	mt, _ := t.message(name)
+	mt := t.entryType(e)
 	value := t.toText(mt, e.GetValue())
 	if value.json != nil {
-		line = appendString(append(line, `,"type":`...), name)
+		line = appendString(append(line, `,"type":`...), string(mt.Descriptor().FullName()))
 	}
 	return append(value.append(line, "value"), "}\n"...), value.binary != nil
 }
@@ -178,10 +178,11 @@ func (t *Types) parseEntry(f *lineFields) (*Entry, error) {
 	}
 	var mt protoreflect.MessageType
 	if f.Value != nil {
-		// The program's own type comes first, because the message may have been renamed.
+		// The program's own type comes first, because the message may have been renamed. But releases up to 0.6.0 may have
+		// written the value as another kind's type, and only that type gives its bytes back.
 		var ok bool
 		mt, ok = t.message(t.described.Buckets[f.Bucket])
-		if !ok {
+		if !ok || slices.Contains(t.described.SharedBuckets[f.Bucket], f.Type) {
 			mt, ok = t.message(f.Type)
 		}
 		if !ok {

@@ -33,6 +33,7 @@ type Types struct {
 
 	described *schema.Kind
 	dynamic   *dynamicpb.Types
+	buckets   map[string]schema.Bucket
 	// generated is set if this program has code for the same types, which is faster.
 	generated bool
 }
@@ -87,7 +88,30 @@ func newTypes(described *schema.Kind, own *actors.Behavior) (*Types, error) {
 	if !ok {
 		return nil, fmt.Errorf("invalid descriptors of %s: they lack the state, %s", described.Kind, described.State)
 	}
+	t.findBuckets()
 	return t, nil
+}
+
+func (t *Types) findBuckets() {
+	t.buckets = map[string]schema.Bucket{}
+	for name, message := range t.described.Buckets {
+		own, _ := t.message(message)
+		t.buckets[name] = schema.Bucket{Own: own}
+	}
+	for name, messages := range t.described.SharedBuckets {
+		bucket := t.buckets[name]
+		for _, message := range messages {
+			if shared, ok := t.message(message); ok {
+				bucket.Shared = append(bucket.Shared, shared)
+			}
+		}
+		t.buckets[name] = bucket
+	}
+}
+
+// entryType returns the type of an entry's value; nil if it is unknown.
+func (t *Types) entryType(e *Entry) protoreflect.MessageType {
+	return t.buckets[e.GetBucket()].TypeOf(e.GetValue())
 }
 
 // message finds a type among the kind's files.

@@ -147,7 +147,8 @@ func lostBucket(name string, old, now *messages.KindDescription) scanner {
 	}
 	c := &change{
 		class: orphaned, subject: name,
-		text: fmt.Sprintf("The program does not declare the bucket %q, so its entries were not checked and may go unread.", name),
+		text: fmt.Sprintf("The program does not declare the bucket %q, or leaves its type open, "+
+			"so its entries were not checked and may go unread.", name),
 	}
 	if len(successors) > 0 {
 		c.class, c.advice = incompatible, "Keep the name in actors.NewBucket. Entries are stored under it."

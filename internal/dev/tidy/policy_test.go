@@ -176,6 +176,7 @@ var exceptions = []exception{
 	{"forbidden", "cluster/api", "net/http reports failed connections to a log.Logger"},
 	{"forbidden", "cluster/gossip", "memberlist is configured with a log.Logger; ours writes to slog"},
 	{"world", "actors/replica/turns/runner.go", "runtime/debug names the line of a handler that panicked"},
+	{"world", "internal/protocol/buckets.go", "runtime finds the place of a bucket's token in the source; no turn depends on it"},
 	{"sleep", "cluster/dashboard/web/test/testdata/main.go", "a task polls for a file that a test in another process removes"},
 	{"sleep", "cluster/transport/bench_test.go", "a sender that floods a link yields for microseconds"},
 	{"sleep", "cluster/internal/runner/pacer_test.go", "virtual time: the sleep is the work whose pace is measured"},

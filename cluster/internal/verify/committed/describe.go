@@ -193,14 +193,9 @@ func entryName(w *messages.BucketWrite) string {
 	return fmt.Sprintf("bucket %s[%q]", w.GetBucket(), schema.Clip(key, keyShown))
 }
 
-// bucketType returns the type of a bucket's values; nil if it is unknown. Behaviors don't list their
-// buckets, so among several of one name it takes the one from the package of the state.
+// bucketType returns the type of a bucket's values; nil if it is unknown.
 func bucketType(b *actors.Behavior, bucket string) protoreflect.MessageType {
-	own := b.State().Descriptor().ParentFile().Package()
-	md := cmp.Or(
-		protocol.BucketTypes(func(protoreflect.MessageDescriptor) bool { return true })[bucket],
-		protocol.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return md.ParentFile().Package() == own })[bucket],
-	)
+	md := protocol.BucketsOf(b.Kind(), b.State().Descriptor(), func(protoreflect.MessageDescriptor) bool { return true })[bucket].Own
 	if md == nil {
 		return nil
 	}

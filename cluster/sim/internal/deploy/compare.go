@@ -162,5 +162,12 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 // buckets returns the types of the buckets that are declared in the proto file of a kind's state.
 func buckets(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
 	file := b.State().Descriptor().ParentFile()
-	return protocol.BucketTypes(func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file })
+	inFile := func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file }
+	types := map[string]protoreflect.MessageDescriptor{}
+	for name, bucket := range protocol.BucketsOf(b.Kind(), b.State().Descriptor(), inFile) {
+		if bucket.Own != nil {
+			types[name] = bucket.Own
+		}
+	}
+	return types
 }
