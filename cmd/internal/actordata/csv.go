@@ -1,6 +1,7 @@
 package actordata
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
 )
 
 // The columns that are not fields. No field can have these names.
@@ -28,7 +30,7 @@ const (
 type CSV struct {
 	types  *Types
 	header []string
-	// fields has nil for the other columns.
+	// fields has nil for the other columns, and for fields that the state lacks.
 	fields []protoreflect.FieldDescriptor
 }
 
@@ -63,9 +65,7 @@ func (t *Types) CSV(header []string) (*CSV, error) {
 			i = slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, strings.ReplaceAll(name, "_", "")) })
 		}
 		switch {
-		case name == "": // spreadsheets add empty columns
-		case i < 0:
-			return nil, fmt.Errorf("the column %.80q is not a field of %s", name, actors.DescribeMessage(md))
+		case i < 0: // spreadsheets add columns without names, and an earlier release may have had further fields
 		case slices.Contains(c.header, known[i]):
 			return nil, fmt.Errorf("the column %q appears twice", name)
 		default:
@@ -107,6 +107,20 @@ func (c *CSV) Row(a Actor) (row []string, binary bool) {
 	return row, state.binary != nil
 }
 
+// AppendCSV appends a row as RFC 4180 has it. The writer of encoding/csv would also change the line breaks within cells to CRLF.
+func AppendCSV(line []byte, row []string) []byte {
+	for i, cell := range row {
+		if i > 0 {
+			line = append(line, ',')
+		}
+		if strings.ContainsAny(cell, ",\"\n") || cell == `\.` { // PostgreSQL ends its input at the latter
+			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+		}
+		line = append(line, cell...)
+	}
+	return append(line, "\r\n"...)
+}
+
 // Parse reads a row. An empty cell is a field without a value.
 func (c *CSV) Parse(row []string) (Actor, error) {
 	a, object := Actor{Kind: c.types.Kind, KeepBuckets: true}, []byte{'{'}
@@ -116,6 +130,8 @@ func (c *CSV) Parse(row []string) (Actor, error) {
 	}
 	for i, cell := range row {
 		var err error
+		// An export escapes every CR, so a writer of the file has converted these line breaks. Releases up to 0.6.0 did.
+		cell = lineBreaks.Replace(cell)
 		switch {
 		case cell == "":
 		case i >= len(c.header) || c.header[i] == "":
@@ -124,15 +140,14 @@ func (c *CSV) Parse(row []string) (Actor, error) {
 			err = errors.New("it is not valid UTF-8")
 		case c.header[i] == keyColumn:
 			a.Key, err = cellText(cell)
+			err = cmp.Or(err, checkCell(nil, cell))
 		case c.header[i] == versionColumn:
-			a.Version, err = strconv.ParseUint(cell, 10, 64)
+			a.Version, err = parseVersion(cell)
 		case c.header[i] == base64Column:
 			state.binary, err = base64.StdEncoding.DecodeString(strings.TrimPrefix(cell, "'"))
 		default:
-			if len(object) > 1 {
-				object = append(object, ',')
-			}
-			object, err = appendValue(append(appendString(object, c.header[i]), ':'), c.fields[i], cell)
+			object, err = appendValue(appendName(object, c.header[i]), c.fields[i], cell)
+			err = cmp.Or(checkCell(c.fields[i], cell), err)
 		}
 		if err != nil {
 			return a, fmt.Errorf("column %s: %w", c.header[i], err)
@@ -143,13 +158,78 @@ func (c *CSV) Parse(row []string) (Actor, error) {
 		return a, err
 	}
 	if len(object) > 1 || state.binary == nil {
-		state.json = append(object, '}')
+		state.json = append(c.appendEmptied(object, row, state), '}')
 	}
 	a.State, err = c.types.fromText(c.types.State, state)
 	if err != nil {
 		return a, fmt.Errorf("state: %w", err)
 	}
 	return a, nil
+}
+
+var lineBreaks = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// parseVersion accepts 1.0, as tools write a column of numbers that has an empty cell.
+func parseVersion(cell string) (uint64, error) {
+	version, err := strconv.ParseUint(strings.TrimSuffix(cell, ".0"), 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%.40q is not a version; leave the cell empty for the current one", cell)
+	}
+	return version, nil
+}
+
+func appendName(object []byte, name string) []byte {
+	if len(object) > 1 {
+		object = append(object, ',')
+	}
+	return append(appendString(object, name), ':')
+}
+
+// appendEmptied adds the empty cells of a row with a binary form, which must not fill them as it fills missing columns.
+func (c *CSV) appendEmptied(object []byte, row []string, state text) []byte {
+	if state.binary == nil {
+		return object
+	}
+	for i, fd := range c.fields {
+		if fd != nil && row[i] == "" && !nullIsValue(fd) {
+			object = append(appendName(object, c.header[i]), "null"...)
+		}
+	}
+	return object
+}
+
+func nullIsValue(fd protoreflect.FieldDescriptor) bool {
+	return (fd.Message() != nil && fd.Message().FullName() == "google.protobuf.Value") ||
+		(fd.Enum() != nil && fd.Enum().FullName() == "google.protobuf.NullValue")
+}
+
+// groupedNumber matches a thousand as some spreadsheets write it. Protobuf's JSON would read 1.000 as 1.
+var groupedNumber = regexp.MustCompile(`^-?[1-9]\d{0,2}\.000$`)
+
+// checkCell rejects what a spreadsheet has destroyed. An export escapes the values that look the same. fd is nil for the key.
+func checkCell(fd protoreflect.FieldDescriptor, cell string) error {
+	kind := protoreflect.StringKind
+	if fd != nil && fd.Message() != nil && fd.Message().ParentFile().Path() == "google/protobuf/wrappers.proto" {
+		kind = fd.Message().Fields().Get(0).Kind()
+	} else if fd != nil {
+		kind = fd.Kind()
+	}
+	if kind == protoreflect.DoubleKind || kind == protoreflect.FloatKind {
+		return nil
+	}
+	if kind != protoreflect.StringKind && groupedNumber.MatchString(cell) {
+		return fmt.Errorf("%q may be a fraction or have a thousands separator; write the integer with digits only", cell)
+	}
+	if err := rowfile.CheckText(cell); err != nil {
+		return fmt.Errorf("%.60q %w", cell, err)
+	}
+	return nil
+}
+
+// Exported reports whether a row has a version, which an export writes in each row, and people don't.
+func (c *CSV) Exported(row []string) bool {
+	i := slices.Index(c.header, versionColumn)
+	return i >= 0 && row[i] != ""
 }
 
 // A cell has one of three forms:
@@ -172,7 +252,7 @@ var (
 func textCell(s string) string {
 	switch {
 	case s != strings.TrimSpace(s) || innerFormula.MatchString(s) ||
-		strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
+		strings.ContainsFunc(s, func(r rune) bool { return (r != '\n' && unicode.IsControl(r)) || r == '\ufeff' }):
 		return jsonCell(appendString(nil, s))
 	case s == "" || (converted.MatchString(s) && (s[0] == '-' || !exactNumber.MatchString(s))):
 		return "'" + s
@@ -219,8 +299,14 @@ func cellText(cell string) (string, error) {
 	return s, nil
 }
 
-// appendValue appends the JSON of a cell.
+// appendValue appends the JSON of a cell. fd is nil if the state lacks the field.
 func appendValue(object []byte, fd protoreflect.FieldDescriptor, cell string) ([]byte, error) {
+	if fd == nil {
+		if lower := strings.ToLower(cell); lower == "false" || cell == "[]" || cell == "{}" {
+			return append(object, lower...), nil
+		}
+		return appendString(object, cell), nil
+	}
 	if isJSON(fd) {
 		cell = strings.TrimPrefix(cell, "'")
 		if strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false") {

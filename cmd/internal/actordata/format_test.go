@@ -69,11 +69,7 @@ func checkRoundTrips[S proto.Message](t *testing.T, needsBase64 bool, states ...
 
 			table := must(types.CSV(types.CSVHeader()))
 			row, binary := table.Row(a)
-			var file bytes.Buffer
-			w := csv.NewWriter(&file)
-			w.UseCRLF = true
-			must(0, w.WriteAll([][]string{row}))
-			got, err := table.Parse(must(csv.NewReader(&file).Read()))
+			got, err := table.Parse(must(csv.NewReader(bytes.NewReader(AppendCSV(nil, row))).Read()))
 			check(strings.Join(row, ","), got, binary, err)
 			for _, cell := range row {
 				if dangerous.MatchString(cell) {
@@ -162,7 +158,7 @@ func TestBadLinesAndRows(t *testing.T) {
 		`{"kind":"room","key":"a","stat":{}}`:                           `unknown field "stat"`,
 		"{\"kind\":\"room\",\"key\":\"\xff\"}":                          "not valid UTF-8",
 		`{"kind":"room","key":"a","state":null}`:                        "not a room.Room",
-		`{"kind":"room","key":"a","state":{"post":1}}`:                  `room.Room: unknown field "post"`,
+		`{"kind":"room","key":"a","state":{"post":1}}`:                  `room.Room has an unknown field "post"`,
 		`{"kind":"room","key":"a","bucket":"posts","value":{}}`:         `either "entry"`,
 		`{"kind":"room","key":"a","bucket":"b","entry":"e","value":{}}`: "no type",
 	} {
@@ -171,9 +167,9 @@ func TestBadLinesAndRows(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"(key),post\na,1":          `"post" is not a field`,
+		"(key),post\na,1":          `room.Room has an unknown field "post"`,
 		"(key),posts,POSTS\na,1,1": "twice",
-		"(KEY),Posts\na,1.2E+20":   "invalid value",
+		"(KEY),Posts\na,1.2e+20":   "invalid value",
 		"(key),members\na,bob":     "is not JSON",
 		"(key),posts\na":           "has 1 cells",
 		"(key),posts,\na,1,2":      "no column",

@@ -49,16 +49,45 @@ func (t *Types) fromText(mt protoreflect.MessageType, in text) ([]byte, error) {
 		return in.binary, nil
 	}
 	m, err := t.fromJSON(mt, in.json)
-	switch {
-	case err != nil:
-		return nil, err
-	case in.binary == nil:
+	if err == nil && in.binary == nil {
 		return encode(m)
 	}
+	var unknown []member
+	written := map[protoreflect.FullName]bool{}
+	known := t.filter(mt.Descriptor(), in.json, func(m member) bool {
+		if m.field == nil {
+			unknown = append(unknown, m)
+			return false
+		}
+		written[m.field.FullName()] = true
+		return true
+	})
+	if len(unknown) > 0 {
+		m, err = t.fromJSON(mt, known)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var stored text
+	if in.binary != nil {
+		stored = t.toText(mt, in.binary)
+	}
+	if stored.binary == nil { // otherwise the binary form keeps the unknown fields
+		for _, field := range unknown {
+			if err := t.Unknown.drop(field); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if in.binary == nil {
+		return encode(m)
+	}
+	if stored.binary == nil || len(unknown) > 0 {
+		// Another release wrote the export. The fields that it lacked are only in the binary form.
+		stored.json = t.filter(mt.Descriptor(), stored.json, func(m member) bool { return m.field == nil || written[m.field.FullName()] })
+	}
 	// An edit of the JSON must not be ignored.
-	_, readable := t.readable(mt, in.binary)
-	stored, err := t.fromJSON(mt, readable)
-	if err != nil || !proto.Equal(m, stored) {
+	if original, err := t.fromJSON(mt, stored.json); err != nil || !proto.Equal(m, original) {
 		return nil,
 			errors.New("it differs from its base64 form, which the export added for data that JSON could not show; remove one of the two")
 	}

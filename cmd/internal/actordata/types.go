@@ -30,6 +30,8 @@ type Types struct {
 	Version uint64
 	// State is the type of the state.
 	State protoreflect.MessageType
+	// Unknown applies to the lines and rows that are parsed. Set it before the first.
+	Unknown UnknownFields
 
 	described *schema.Kind
 	dynamic   *dynamicpb.Types

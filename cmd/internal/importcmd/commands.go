@@ -148,7 +148,7 @@ func (c *commands) next() (importer.Row, error) {
 	case read.JSON != nil:
 		row.Actor.Key, row.Payload, err = c.mapper.Object(read.JSON)
 	case !c.file.OfBadRows && c.mapper.IsTotal(read.Cells):
-		row.Problem = "the row looks like a spreadsheet's total" + rowfile.IfData
+		row.Problem = rowfile.TotalProblem
 	default:
 		row.Actor.Key, row.Payload, err = c.mapper.Cells(read.Cells)
 	}

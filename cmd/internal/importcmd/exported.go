@@ -24,9 +24,10 @@ type exported struct {
 	kind  string
 	fetch func(kind string) (*actordata.Types, error)
 	kinds map[string]*actordata.Types
-	// types are the message types of the last line. table is nil for JSON Lines.
-	types *actordata.Types
-	table *actordata.CSV
+	// types are the message types of the last line. table and totals are nil for JSON Lines.
+	types  *actordata.Types
+	table  *actordata.CSV
+	totals *rowfile.Mapper
 	// ahead is the result of a read that belongs to the next actor.
 	ahead    *exportLine
 	aheadErr error
@@ -41,6 +42,7 @@ const useCommand = "to send its rows to a command, use: ringmaster import FILE K
 
 func (e *exported) open(ctx context.Context, reading rowfile.Options) (*source, error) {
 	reading.IsColumn = func(name string) bool { return actordata.IsCSVHeader([]string{name}) }
+	reading.FirstMatch = true // the cells of a row may have the key column's name too
 	reading.Quoting = rowfile.Quotes
 	reading, err := e.in.survey(ctx, reading)
 	if err != nil {
@@ -63,6 +65,7 @@ func (e *exported) open(ctx context.Context, reading rowfile.Options) (*source, 
 	if err != nil {
 		return nil, err
 	}
+	e.totals = rowfile.NewTotals(e.types.State, e.file.Header)
 	e.table, err = e.types.CSV(e.file.Header)
 	e.file.Exact, s.next, s.target = true, e.nextState, e.kind+"-"+s.target
 	return s, e.in.invalid(err)
@@ -90,6 +93,10 @@ func (e *exported) nextState() (importer.Row, error) {
 		return importer.Row{}, e.in.invalid(err)
 	}
 	row := importer.Row{Line: read.Line, Problem: read.Problem, Bytes: sizeOf(read), WriteBad: badWriter(e.file, read)}
+	// IsTotal adds up all rows, also those of actors with a name like Total.
+	if row.Problem == "" && !e.file.OfBadRows && e.totals.IsTotal(read.Cells) && !e.table.Exported(read.Cells) {
+		row.Problem = rowfile.TotalProblem
+	}
 	if row.Problem == "" {
 		actor, err := e.table.Parse(read.Cells)
 		row.Actor = actors.ActorID{Kind: actor.Kind, Key: actor.Key}

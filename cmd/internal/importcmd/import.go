@@ -44,7 +44,7 @@ type options struct {
 	modern bool
 }
 
-// mappingFlags apply only to rows that become commands.
+// mappingFlags apply only to rows that become commands, except --ignore-unknown.
 var mappingFlags = []string{"key", "map", "ignore", "ignore-unknown", "decimal", "time-zone"}
 
 // formatFlags describe the file's conventions. All but the first apply only to rows that become commands.
@@ -104,7 +104,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.mapping.Key, "key", "", `column with the actor's key; default: the request's key field, or "key"`)
 	f.StringArrayVar(&o.maps, "map", nil, "set a field from a column with another name: COLUMN=FIELD; repeatable")
 	f.StringArrayVar(&o.mapping.Ignore, "ignore", nil, "column that sets no field; repeatable")
-	f.BoolVar(&o.mapping.IgnoreUnknown, "ignore-unknown", false, "ignore all columns that match no field")
+	f.BoolVar(&o.mapping.IgnoreUnknown, "ignore-unknown", false,
+		"ignore all columns that match no field; in an export, drop the data of unknown fields")
 	f.StringVar(&o.decimal, "decimal", "", "decimal separator, point or comma; default: as the file shows")
 	f.StringSliceVar(&o.dates, "date-format", nil,
 		"dmy, mdy or ymd; for numbers unix, unix-ms, unix-us, unix-ns or excel; default: as the file shows")
@@ -131,7 +132,7 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 	for _, name := range mappingFlags {
 		switch f := flags.Lookup(name); {
 		case !f.Changed:
-		case o.method == "":
+		case o.method == "" && name != "ignore-unknown":
 			return exit.Errorf(exit.Usage, "--%s needs a command: ringmaster import FILE KIND METHOD", name)
 		case f.Value.Type() == "bool":
 			words = append(words, "--"+name+"="+f.Value.String())

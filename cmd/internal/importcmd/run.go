@@ -132,6 +132,7 @@ func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
 			if err != nil {
 				return nil, err
 			}
+			types.Unknown.Ignore, types.Unknown.Note = j.o.mapping.IgnoreUnknown, j.report.note
 			return types, actordata.CheckPut(ctx, j.cluster, kind)
 		},
 	}

@@ -2,7 +2,6 @@ package operatecmd
 
 import (
 	"context"
-	"encoding/csv"
 	"fmt"
 	"io"
 
@@ -32,31 +31,23 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 		return w.each(ctx, data, func(a actordata.CopiedActor) error { return w.writeLines(ctx, out, a) })
 	}
 	header := w.types.CSVHeader()
-	rows := csv.NewWriter(out)
 	table, err := w.types.CSV(header)
 	if err != nil {
 		return err
 	}
-	rows.UseCRLF = true
-	if _, err := io.WriteString(out, byteOrderMark); err != nil {
+	if _, err := out.Write(actordata.AppendCSV([]byte(byteOrderMark), header)); err != nil {
 		return err
 	}
-	if err := rows.Write(header); err != nil {
-		return err
-	}
-	err = w.each(ctx, data, func(a actordata.CopiedActor) error {
+	return w.each(ctx, data, func(a actordata.CopiedActor) error {
 		w.omitted += a.Entries
 		row, binary := table.Row(a.Actor)
 		if binary {
 			w.binary++
 		}
-		return rows.Write(row)
-	})
-	rows.Flush()
-	if err != nil {
+		w.line = actordata.AppendCSV(w.line[:0], row)
+		_, err := out.Write(w.line)
 		return err
-	}
-	return rows.Error()
+	})
 }
 
 func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write func(actordata.CopiedActor) error) error {

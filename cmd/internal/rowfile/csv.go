@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/internal/english"
@@ -41,7 +42,7 @@ func (r *Reader) findHeader() error {
 		return nil
 	}
 	var best struct{ known, cells, end int }
-	for start := first; start < len(l.ahead); start++ {
+	for start := first; start < len(l.ahead) && (best.known == 0 || !r.options.FirstMatch); start++ {
 		for _, delimiter := range []byte(candidates) {
 			trial := r.trial(start, delimiter)
 			row, err := trial.split()
@@ -146,8 +147,6 @@ func (r *Reader) split() (Row, error) {
 			more = false
 		}
 		switch trimmed := strings.TrimSpace(plain); {
-		case !isQuoted && r.Exact:
-			cell = plain
 		case !isQuoted:
 			cell = trimmed
 		case trimmed != "" && joined:
@@ -161,6 +160,10 @@ func (r *Reader) split() (Row, error) {
 			}
 		}
 		r.addCell(&row, cell, isQuoted)
+	}
+	// Releases up to 0.6.0 exported a key's byte order mark without an escape. That of a joined file precedes its header.
+	if r.Exact && first.marked && len(row.Cells) > 1 && !strings.HasPrefix(first.text, `"`) && !slices.Equal(row.Cells, r.Header) {
+		row.Cells[0], _, _ = strings.Cut(byteOrderMark+first.text, string(r.Delimiter))
 	}
 	return row, nil
 }
@@ -189,6 +192,9 @@ func (r *Reader) unquote(text string, row *Row, joined *bool) (cell, rest string
 				return "", "", unclosed(row.Line)
 			} else if err != nil {
 				return "", "", err
+			}
+			if next.marked && (r.Exact || !r.options.Legacy) {
+				out.WriteString(byteOrderMark)
 			}
 			text, *joined = next.text, true
 			row.Problem = cmp.Or(row.Problem, next.problem)

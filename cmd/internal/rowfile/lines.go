@@ -15,6 +15,8 @@ type line struct {
 	text string
 	// problem is set if the text is not UTF-8.
 	problem string
+	// marked means that a byte order mark precedes the text.
+	marked bool
 }
 
 // lines splits a text into lines, and converts them to UTF-8.
@@ -79,7 +81,9 @@ func (l *lines) readLine() (line, error) {
 		return line{}, l.err
 	}
 	// Files that were joined have a byte order mark in the middle.
-	decoded, err := l.decoder.decode(l.read, bytes.TrimPrefix(text, []byte(byteOrderMark)))
+	text, marked := bytes.CutPrefix(text, []byte(byteOrderMark))
+	decoded, err := l.decoder.decode(l.read, text)
+	decoded.marked = marked
 	if err != nil {
 		l.err = err
 	}

@@ -320,14 +320,21 @@ var (
 
 // cellText returns the key or string in a cell.
 func (m *Mapper) cellText(text string) (string, error) {
-	switch {
-	case m.cfg.Legacy:
-	case text[0] == '#' && formulaError.MatchString(text):
-		return text, errors.New("is the error of a spreadsheet's formula")
-	case strings.HasPrefix(text, "ObjectId("):
+	if m.cfg.Legacy {
+		return text, checkRounded(text)
+	}
+	if strings.HasPrefix(text, "ObjectId(") {
 		return objectID.ReplaceAllString(text, "$1"), nil
 	}
-	return text, checkRounded(text)
+	return text, CheckText(text)
+}
+
+// CheckText rejects a cell that a spreadsheet has destroyed. The error continues a sentence that starts with the cell.
+func CheckText(cell string) error {
+	if strings.HasPrefix(cell, "#") && formulaError.MatchString(cell) {
+		return errors.New("is the error of a spreadsheet's formula")
+	}
+	return checkRounded(cell)
 }
 
 func valueError(c column, text string, err error) error {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 var (
@@ -36,6 +38,18 @@ type totals []struct {
 	// gaps means that a row has no value in the column.
 	gaps bool
 }
+
+// NewTotals returns a mapper that is only good for [Mapper.IsTotal]. The columns that are fields of t may have sums.
+func NewTotals(t protoreflect.MessageType, header []string) *Mapper {
+	m, _ := NewMapper(MapperConfig{Request: t}) // only Fields can be wrong
+	for _, name := range header {
+		m.header = append(m.header, column{name: name, field: find(t.Descriptor(), name)})
+	}
+	return m
+}
+
+// TotalProblem is the problem of a row for which [Mapper.IsTotal] is true.
+const TotalProblem = "the row looks like a spreadsheet's total" + IfData
 
 // IsTotal reports whether a row is a total, which a spreadsheet adds below its table. Call IsTotal for each
 // row in turn. A row is a total if its label says so. A row is also a total if it holds the sum of a column,

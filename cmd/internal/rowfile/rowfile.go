@@ -45,6 +45,8 @@ type Row struct {
 type Options struct {
 	// IsColumn reports whether the header may have a name, which tells the header from a title.
 	IsColumn func(name string) bool
+	// FirstMatch takes the first line with such a name for the header. Otherwise it is the line with the most.
+	FirstMatch bool
 	// Note gets remarks on what the reader has concluded, also from later reads.
 	Note func(text string)
 	// Encoding and Quoting are detected unless they are set.
@@ -70,7 +72,7 @@ type Reader struct {
 	HeaderLine int64
 	// Delimiter separates the cells of a CSV file.
 	Delimiter byte
-	// Exact reads cells as they are, with spaces and null markers, and needs all of them. Set it before the first row.
+	// Exact is for exports: it knows no null markers, and needs all cells. Set it before the first row.
 	Exact bool
 	// OfBadRows means that [Reader.AppendBad] wrote the file.
 	OfBadRows bool

@@ -36,6 +36,8 @@ func (r *Reader) nextCSV() (Row, error) {
 		default:
 			if lenient && row.Problem == "" {
 				r.complete(&row, afterGap)
+			} else if r.Exact && row.Problem == "" && r.isRemark(row, afterGap) {
+				row.Problem = remarkProblem
 			}
 			r.fit(&row)
 			return row, nil
@@ -46,20 +48,33 @@ func (r *Reader) nextCSV() (Row, error) {
 // IfData ends the problem of a row that is probably no data. A file of bad rows has no such problems.
 const IfData = "; if it is data, import it from the file of bad rows"
 
+const remarkProblem = "the row looks like a remark, not like the rows of the table" + IfData
+
+// isShort reports whether a row lacks the cell of a named column.
+func (r *Reader) isShort(row Row) bool {
+	return len(row.Cells) < len(r.Header) && slices.ContainsFunc(r.Header[len(row.Cells):], isFilled)
+}
+
+// isRemark reports whether a row looks like a comment or a footnote.
+func (r *Reader) isRemark(row Row, afterGap bool) bool {
+	short := r.isShort(row)
+	if r.OfBadRows || (!short && !afterGap && !r.Exact) { // an export has no row with only a key
+		return false
+	}
+	alone := len(r.Header) > 1 && count(row.Cells, isFilled) == 1
+	words := strings.ContainsAny(row.Cells[0], " "+delimiters)
+	return ((short || alone) && remark.MatchString(row.Cells[0])) || (words && ((short && (alone || afterGap)) || (alone && afterGap)))
+}
+
 // complete adds the empty cells that some programs omit at the end of a row, unless the row looks like
 // a remark or may be cut off.
 func (r *Reader) complete(row *Row, afterGap bool) {
-	have, start := len(row.Cells), row.Cells[0]
-	short := have < len(r.Header) && slices.ContainsFunc(r.Header[have:], isFilled)
-	if !short && !afterGap {
-		return
-	}
-	alone := len(r.Header) > 1 && count(row.Cells, isFilled) == 1
-	words := strings.ContainsAny(start, " "+delimiters)
+	have := len(row.Cells)
+	short := r.isShort(*row)
 	switch {
 	case r.OfBadRows:
-	case (short || alone) && remark.MatchString(start), words && ((short && (alone || afterGap)) || (alone && afterGap)):
-		row.Problem = "the row looks like a remark, not like the rows of the table" + IfData
+	case r.isRemark(*row, afterGap):
+		row.Problem = remarkProblem
 		return
 	case short && r.lines.cutOff():
 		row.Problem = fmt.Sprintf("the last row has %s and no line end, but the header has %d; the file may be truncated%s",
