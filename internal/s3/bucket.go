@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -50,8 +49,8 @@ type Bucket struct {
 }
 
 // clientOf returns the current client. If a field or a method had this type, every package that reaches a Bucket would
-// compile 250 functions for it. If an interface held it, the linker would keep all its methods, because templates can call them.
-func clientOf(b *Bucket) *minio.Core { return (*minio.Core)(b.client.Load().(unsafe.Pointer)) }
+// compile 250 functions for it.
+func clientOf(b *Bucket) *minio.Core { return b.client.Load().(*minio.Core) }
 
 // CheckBucket returns an error if name is not a valid bucket name.
 func CheckBucket(name string) error {
@@ -85,15 +84,13 @@ func open(name string, stall time.Duration) (*Bucket, error) {
 // useRegion creates the client. Without a region, the client asks the store for the bucket's location.
 func (b *Bucket) useRegion(region string) error {
 	s := b.settings
-	var transport http.RoundTripper = &watchdog{next: b.transport, stall: s.stall}
-	if s.endpoint.Path != "" {
-		transport = &basePath{next: transport, endpoint: s.endpoint, keys: b.keys}
-	}
+	transport := &reroute{next: &watchdog{next: b.transport, stall: s.stall}, endpoint: s.endpoint, keys: b.keys}
 	client, err := minio.NewCore(s.endpoint.Host, &minio.Options{
 		Creds: b.keys, Secure: s.endpoint.Scheme == "https", Region: region, BucketLookup: s.lookup, Transport: transport, MaxRetries: 1,
 	})
 	if err == nil {
-		b.client.Store(unsafe.Pointer(client))
+		client.SetS3EnableDualstack(s.dualStack)
+		b.client.Store(client)
 	}
 	return err
 }

@@ -25,6 +25,8 @@ type settings struct {
 	profile profile
 	// endpoint has no slash at the end of its path.
 	endpoint *url.URL
+	// dualStack selects the hosts of AWS that also have IPv6 addresses. Other stores ignore it.
+	dualStack bool
 	// region is empty if the store must be asked.
 	region string
 	source source
@@ -75,6 +77,7 @@ var regionName = regexp.MustCompile(`^[\w.:-]*$`)
 
 func (s *settings) readEndpoint() (err error) {
 	address, origin := s.profile.endpoint("s3")
+	s.dualStack = address == "" || strings.Contains(address, ".dualstack.")
 	switch {
 	case s.profile.err != nil && !strings.HasPrefix(origin, "AWS_"):
 		return s.profile.err // the profile may have meant another store than AWS
