@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"html"
 	"os"
 	"slices"
 	"time"
@@ -211,7 +212,8 @@ func (c *Checker) model(b *actors.Behavior, actor actors.ActorID) porcupine.Mode
 		},
 		DescribeState: func(state any) string {
 			s := decodeState(state.(string))
-			return "{" + MessageText(b.State(), s.State) + "}" + s.bucketsText()
+			// Porcupine's page inserts a state as HTML, and an operation as text.
+			return html.EscapeString("{" + MessageText(b.State(), s.State) + "}" + s.bucketsText())
 		},
 	}
 }

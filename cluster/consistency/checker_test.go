@@ -1,6 +1,10 @@
 package consistency
 
 import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -148,6 +152,33 @@ func TestStuckRepeats(t *testing.T) {
 		if last, unexplained := v.Stuck(ops); last != ops[0] || !slices.Equal(unexplained, ops[1:]) {
 			t.Fatalf("stuck after client %d with %d calls left, want client 0 and the other two", last.Client, len(unexplained))
 		}
+	}
+}
+
+// The page inserts a state as HTML, and an operation as text.
+func TestPictureShowsMarkupAsText(t *testing.T) {
+	b := register.Behavior()
+	v, err := NewChecker(b).Check(historyOf(t, b, []operation{write("<img>", 1, 2, 1), read("lost", 1, 3, 4)}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "history.html")
+	if err := v.Draw(file); err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for field, want := range map[string]string{"StateDescription": "&lt;img&gt;", "Description": "<img>"} {
+		var got string
+		match := regexp.MustCompile(`"` + field + `":("(?:[^"\\]|\\.)*")`).FindSubmatch(page)
+		if match == nil || json.Unmarshal(match[1], &got) != nil || !strings.Contains(got, want) {
+			t.Errorf("the first %s is %q, which lacks %q", field, got, want)
+		}
+	}
+	if strings.Contains(string(page), "<img>") {
+		t.Error("the page's data can end its script")
 	}
 }
 
