@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -184,7 +183,7 @@ func (v *verifier) violate(format string, args ...any) {
 func (v *verifier) draw(dir string) ([]string, error) {
 	var names []string
 	for _, p := range v.pictures {
-		name := "history-" + strings.NewReplacer("/", "-", string(os.PathSeparator), "-").Replace(p.name) + ".html"
+		name := "history-" + causes.FileName(strings.Replace(p.name, "/", "-", 1)) + ".html"
 		if err := p.verdict.Draw(filepath.Join(dir, name)); err != nil {
 			return names, fmt.Errorf("draw the history of %s: %w", p.name, errors.Unwrap(err))
 		}

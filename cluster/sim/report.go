@@ -3,17 +3,14 @@ package sim
 import (
 	"encoding/json"
 	"fmt"
-	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
-	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // report is the content of faults.json.
@@ -125,22 +122,5 @@ func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 		strings.Join(describeOps(odd), "\n") + "\n\nAll operations:\n" + all
 }
 
-// nameMax clips the names of files: keys can be too long for file names.
-const nameMax = 120
-
-// pictureName returns KIND-KEY. If that is no safe file name, a checksum stands for what is lost.
-func pictureName(actor actors.ActorID) string {
-	name := actor.Kind + "-" + actor.Key
-	if safe := strings.Map(fileRune, schema.Clip(name, nameMax)); safe != name {
-		return fmt.Sprintf("%s-%08x", safe, crc32.ChecksumIEEE([]byte(name)))
-	}
-	return name
-}
-
-// fileRune replaces characters that are not safe in a file name, a URL or a shell.
-func fileRune(r rune) rune {
-	if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '_' || r == '.' {
-		return r
-	}
-	return '-'
-}
+// pictureName returns KIND-KEY, as far as a file name can have it.
+func pictureName(actor actors.ActorID) string { return causes.FileName(actor.Kind + "-" + actor.Key) }

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 )
 
 // shrinkRuns and shrinkTime limit the search for a smaller failing run, so that a failure is
@@ -66,7 +68,7 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 		}
 	}
 	if cfg.Dir == "" {
-		cfg.Dir = filepath.Join(os.TempDir(), "ringmaster-sim", strings.Map(fileRune, t.Name()))
+		cfg.Dir = filepath.Join(os.TempDir(), "ringmaster-sim", strings.Map(causes.FileRune, t.Name()))
 	}
 	path, err := small.Write(cfg.Dir)
 	if small != r {
