@@ -84,6 +84,11 @@ func faults() []fault {
 	}
 }
 
+// running returns the nodes that no current fault has stopped. A second fault would have no effect on the others.
+func (r *run) running() []string {
+	return slices.DeleteFunc(slices.Clone(r.nodes()), func(name string) bool { return slices.Contains(r.stopped, name) })
+}
+
 // pick returns n different nodes.
 func pick(rng *rand.Rand, names []string, n int) []string {
 	names = slices.Clone(names)
@@ -100,24 +105,26 @@ func some(rng *rand.Rand, names []string) []string {
 }
 
 func kill(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
-	victims := some(rng, r.nodes())
+	victims := some(rng, r.running())
 	if err := forEach(victims, r.control.Kill); err != nil {
 		return nil, err
 	}
+	r.stopped = append(r.stopped, victims...)
 	end := func() error { return r.startAll(victims) }
 	return &injection{victims, nodesAre(victims) + " killed", nodesAre(victims) + " started again", end}, nil
 }
 
 func killAll(r *run, _ *rand.Rand, _ time.Duration) (*injection, error) {
-	victims := r.nodes()
+	victims := r.running()
 	if err := forEach(victims, r.control.Kill); err != nil {
 		return nil, err
 	}
+	r.stopped = append(r.stopped, victims...)
 	return &injection{victims, "all nodes are killed", "all nodes are started again", func() error { return r.startAll(victims) }}, nil
 }
 
 func pause(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
-	victims := some(rng, r.nodes())
+	victims := some(rng, r.running())
 	if err := forEach(victims, r.control.Pause); err != nil {
 		return nil, err
 	}
@@ -126,7 +133,7 @@ func pause(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 }
 
 func restart(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
-	order := pick(rng, r.nodes(), len(r.nodes()))
+	order := pick(rng, r.running(), len(r.running()))
 	end := func() error { return forEach(order, r.restartNode) }
 	return &injection{order, "a rolling restart is about to begin: " + strings.Join(order, ", "), "all nodes have restarted", end}, nil
 }
@@ -146,10 +153,10 @@ func (r *run) restartNode(name string) error {
 
 func wipe(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 	// A replica is lost for good, so all others must exist, now and until it is rebuilt.
-	if len(r.nodes()) < 3 || !r.target.Whole(r.ctx) {
+	if len(r.running()) < 3 || !r.target.Whole(r.ctx) {
 		return nil, nil
 	}
-	victim := pick(rng, r.nodes(), 1)
+	victim := pick(rng, r.running(), 1)
 	if err := r.control.Kill(victim[0]); err != nil {
 		return nil, err
 	}
@@ -166,10 +173,10 @@ func wipe(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 
 func setBack(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 	// As with wipe, the lost writes are lost for good.
-	if len(r.nodes()) < 3 || !r.target.Whole(r.ctx) {
+	if len(r.running()) < 3 || !r.target.Whole(r.ctx) {
 		return nil, nil
 	}
-	victim := pick(rng, r.nodes(), 1)
+	victim := pick(rng, r.running(), 1)
 	err := r.control.Kill(victim[0])
 	if err == nil {
 		err = r.control.Save(victim[0])
@@ -198,7 +205,7 @@ func scale(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, 2*r.cfg.Patience)
-	if names := r.nodes(); len(names) > r.least && (len(names) >= r.least+2 || rng.IntN(2) == 0) {
+	if names := r.running(); len(names) > r.least && (len(names) >= r.least+2 || rng.IntN(2) == 0) {
 		victim := pick(rng, names, 1)[0]
 		return &injection{[]string{victim}, victim + " is about to be decommissioned", victim + " has left", func() error {
 			defer cancel()
@@ -216,7 +223,7 @@ func scaleKill(r *run, rng *rand.Rand, _ time.Duration) (*injection, error) {
 	if move == nil || err != nil {
 		return nil, err
 	}
-	others := slices.DeleteFunc(r.nodes(), func(n string) bool { return n == move.nodes[0] })
+	others := slices.DeleteFunc(r.running(), func(n string) bool { return n == move.nodes[0] })
 	victim := pick(rng, others, 1)[0]
 	after := time.Duration(rng.IntN(4000)) * time.Millisecond
 	down := time.Duration(rng.IntN(3000)) * time.Millisecond
@@ -260,7 +267,7 @@ func (r *run) cut(length time.Duration, groups ...[]string) func() error {
 }
 
 func split(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	names := pick(rng, r.nodes(), len(r.nodes()))
+	names := pick(rng, r.running(), len(r.running()))
 	if len(names) < 2 {
 		return nil, nil
 	}
@@ -277,12 +284,12 @@ func split(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
 }
 
 func isolate(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	names := pick(rng, r.nodes(), len(r.nodes()))
+	names := pick(rng, r.running(), len(r.running()))
 	return &injection{names[:1], names[0] + " is disconnected", networkHeals, r.cut(length, names[:1], names[1:])}, nil
 }
 
 func oneWay(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	names := pick(rng, r.nodes(), len(r.nodes()))
+	names := pick(rng, r.running(), len(r.running()))
 	lone, others := names[0], names[1:]
 	if rng.IntN(2) == 0 {
 		end := r.disturb(map[string]cluster.InjectedFaults{lone: {Links: links(drop, others...)}}, length)
@@ -296,7 +303,7 @@ func oneWay(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
 }
 
 func pair(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	two := pick(rng, r.nodes(), 2)
+	two := pick(rng, r.running(), 2)
 	if len(two) < 2 {
 		return nil, nil
 	}
@@ -307,7 +314,7 @@ func pair(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
 
 func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) func() error {
 	perNode := map[string]cluster.InjectedFaults{}
-	for _, name := range r.nodes() {
+	for _, name := range r.running() {
 		perNode[name] = u
 	}
 	return r.disturb(perNode, length)
@@ -316,11 +323,11 @@ func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) func() 
 func gossipLost(r *run, _ *rand.Rand, length time.Duration) (*injection, error) {
 	end := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.Drop, l.Plane = true, "gossip" }, "*")},
 		length)
-	return &injection{r.nodes(), "all gossip is lost", networkHeals, end}, nil
+	return &injection{r.running(), "all gossip is lost", networkHeals, end}, nil
 }
 
 func slowLinks(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	to := pick(rng, r.nodes(), 1)[0]
+	to := pick(rng, r.running(), 1)[0]
 	delay := 5 + rng.Int64N(300)
 	end := r.everywhere(cluster.InjectedFaults{
 		Links: links(func(l *cluster.LinkFault) { l.DelayMs, l.JitterMs = delay, delay/2 }, to),
@@ -332,14 +339,14 @@ func slowLinks(r *run, rng *rand.Rand, length time.Duration) (*injection, error)
 func lossy(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
 	percent := 1 + rng.Int64N(10)
 	end := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.LossPercent = percent }, "*")}, length)
-	return &injection{r.nodes(), fmt.Sprintf("%d %% of all network writes are lost", percent), networkHeals, end}, nil
+	return &injection{r.running(), fmt.Sprintf("%d %% of all network writes are lost", percent), networkHeals, end}, nil
 }
 
 func diskSlow(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	victims := some(rng, r.nodes())
+	victims := some(rng, r.running())
 	ms := 10 + rng.Int64N(400)
 	if rng.IntN(4) == 0 {
-		victims = r.nodes()
+		victims = r.running()
 	}
 	perNode := map[string]cluster.InjectedFaults{}
 	for _, v := range victims {
@@ -351,13 +358,13 @@ func diskSlow(r *run, rng *rand.Rand, length time.Duration) (*injection, error) 
 }
 
 func diskFull(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	victims := pick(rng, r.nodes(), 1)
+	victims := pick(rng, r.running(), 1)
 	r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFull: true}}, length)
 	return r.brokenDisk(victims[0], "is full"), nil
 }
 
 func diskFail(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	victims := pick(rng, r.nodes(), 1)
+	victims := pick(rng, r.running(), 1)
 	r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFailing: true}}, length)
 	return r.brokenDisk(victims[0], "fails"), nil
 }
@@ -365,6 +372,7 @@ func diskFail(r *run, rng *rand.Rand, length time.Duration) (*injection, error) 
 // brokenDisk returns a disk fault that ends with a restart. A node that has not noticed the fault is killed first.
 func (r *run) brokenDisk(name, how string) *injection {
 	victims := []string{name}
+	r.stopped = append(r.stopped, name)
 	return &injection{victims, "the disk of " + name + " " + how, name + " is started again with a working disk", func() error {
 		if err := r.control.Kill(name); err != nil {
 			return err
@@ -374,7 +382,7 @@ func (r *run) brokenDisk(name, how string) *injection {
 }
 
 func clock(r *run, rng *rand.Rand, length time.Duration) (*injection, error) {
-	victim := pick(rng, r.nodes(), 1)[0]
+	victim := pick(rng, r.running(), 1)[0]
 	after := "the clock of " + victim + " is right again"
 	if rng.IntN(2) == 0 {
 		ms := rng.Int64N(10_000) - 5000

@@ -44,6 +44,8 @@ type run struct {
 
 	// least is the initial number of nodes.
 	least int
+	// stopped has the nodes that the faults of the current episode have stopped.
+	stopped []string
 
 	mu     sync.Mutex
 	events []Event
@@ -220,6 +222,7 @@ func (r *run) injectFaults(ctx context.Context) error {
 // episode injects one fault and ends it; sometimes a second one begins in the middle.
 func (r *run) episode(ctx context.Context, rng *rand.Rand, left time.Duration) error {
 	length := min(left, time.Duration(500+rng.ExpFloat64()*2500)*time.Millisecond)
+	defer func() { r.stopped = nil }()
 	f := r.draw(rng)
 	first, err := r.begin(f, rng, length)
 	if err != nil {
@@ -255,6 +258,9 @@ func (r *run) draw(rng *rand.Rand) fault {
 
 // begin injects a fault.
 func (r *run) begin(f fault, rng *rand.Rand, length time.Duration) (end func() error, err error) {
+	if len(r.running()) == 0 {
+		return nil, nil
+	}
 	at := r.rec.now()
 	name := f.name
 	injected, err := f.begin(r, rng, length)
