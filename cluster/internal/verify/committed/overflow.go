@@ -1,6 +1,8 @@
 package committed
 
 import (
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -39,7 +41,8 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 					outputs = append(outputs, record.CheckedMessage{Type: (*runpb.Step)(nil).ProtoReflect().Type(), Encoded: w.GetValue()})
 				}
 			}
-			if text := record.Overflow([]record.CheckedMessage{before, {Type: m.Request, Encoded: r.payload}}, outputs); text != "" {
+			inputs := []record.CheckedMessage{before, {Type: m.Request, Encoded: r.payload}}
+			if text := record.Overflow(inputs, outputs, time.Unix(0, r.time)); text != "" {
 				l.Mistake(NumbersDoNotOverflow, id, r.Method, r.At,
 					"after %s of %s, %s. Reject such requests, or allow overflows (docs/guides/simulate.md)", r.Method, id, text)
 			}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/big"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -47,22 +48,45 @@ func (n integer) near(x *big.Int) bool {
 	return d.Sub(d.Abs(d), new(big.Int).Abs(x)).CmpAbs(big.NewInt(nearby)) < 0
 }
 
+// timeSpan is the distance from the present within which a number may be a point in time.
+const timeSpan = 2 * 365 * 24 * time.Hour
+
+// isTime reports whether n is probably a point in time, in seconds, milliseconds, microseconds or nanoseconds.
+func (n integer) isTime(now time.Time) bool {
+	if n.field.FullName() == "google.protobuf.Timestamp.seconds" {
+		return true
+	}
+	return slices.ContainsFunc([]int64{1e9, 1e6, 1e3, 1}, func(unit int64) bool {
+		return now.Add(-timeSpan).UnixNano()/unit <= int64(n.bits) && int64(n.bits) <= now.Add(timeSpan).UnixNano()/unit
+	})
+}
+
+// isFraction reports whether n is the fraction of a second in a Timestamp or Duration. Programs don't calculate with those, and
+// they look random.
+func (n integer) isFraction() bool {
+	return n.field.Name() == "nanos" && n.field.ParentFile().Package() == "google.protobuf"
+}
+
 // Overflow describes a number in a turn's outputs that is the wrapped sum, difference or
 // product of two numbers in its inputs; "" if there is none. To rule out coincidences, it
 // ignores results that are small, close to an input, or the exact result of another operation.
-// The last input is the request.
-func Overflow(inputs, outputs []CheckedMessage) string {
+// It also ignores what makes no sense for points in time, of which a state may have many.
+// The last input is the request, and now the time of the turn.
+func Overflow(inputs, outputs []CheckedMessage, now time.Time) string {
 	var results, all, operands, request []integer
 	for _, m := range outputs {
 		results = append(results, m.integers()...)
 	}
-	results = slices.DeleteFunc(results, func(n integer) bool { return n.bits < nearby || (n.signed && -n.bits < nearby) })
+	results = slices.DeleteFunc(results, func(n integer) bool {
+		return n.bits < nearby || (n.signed && -n.bits < nearby) || n.isFraction()
+	})
 	if len(results) == 0 {
 		return ""
 	}
 	for _, m := range inputs {
 		list := m.integers()
 		all = append(all, list...)
+		list = slices.DeleteFunc(list, integer.isFraction)
 		request = list[:min(len(list), operandsMax)]
 		operands = append(operands, request...)
 	}
@@ -70,7 +94,7 @@ func Overflow(inputs, outputs []CheckedMessage) string {
 		if slices.ContainsFunc(all, func(n integer) bool { return n.bits == r.bits }) {
 			continue
 		}
-		text, exact := r.wrapped(operands)
+		text, exact := r.wrapped(operands, now)
 		if text == "" && !exact {
 			text = r.scaled(request, operands)
 		}
@@ -82,7 +106,8 @@ func Overflow(inputs, outputs []CheckedMessage) string {
 }
 
 // wrapped describes an operation that gives n only because it overflows. isExact is set if another one gives it without.
-func (n integer) wrapped(operands []integer) (text string, isExact bool) {
+func (n integer) wrapped(operands []integer, now time.Time) (text string, isExact bool) {
+	const sum, product = 0, 2
 	exact := []func(z, x, y *big.Int) *big.Int{(*big.Int).Add, (*big.Int).Sub, (*big.Int).Mul}
 	for _, x := range operands {
 		for _, y := range operands {
@@ -91,6 +116,8 @@ func (n integer) wrapped(operands []integer) (text string, isExact bool) {
 				case (bits^n.bits)&n.mask != 0:
 				case exact[op](new(big.Int), x.exact(), y.exact()).Cmp(n.exact()) == 0:
 					return "", true
+				case op == product && (x.isTime(now) || y.isTime(now)):
+				case op == sum && x.isTime(now) && y.isTime(now):
 				case text == "":
 					text = fmt.Sprintf("%s is %v, because %v %c %v overflows %s",
 						n.field.FullName(), n.exact(), x.exact(), "+-*"[op], y.exact(), n.field.Kind())

@@ -5,14 +5,19 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 func TestOverflow(t *testing.T) {
 	i64, i32, u64 := wrapperspb.Int64, wrapperspb.Int32, wrapperspb.UInt64
 	large, medium := int64(6e18), int32(15e8)
+	now := time.Date(2030, 1, 1, 0, 0, 0, 123456789, time.UTC)
+	earlier := now.Add(-time.Hour)
+	stamp := timestamppb.New
 	for _, test := range []struct {
 		name                   string
 		before, request, after proto.Message
@@ -29,12 +34,18 @@ func TestOverflow(t *testing.T) {
 		{"saturated sum", i64(large), i64(large), i64(math.MaxInt64), ""},
 		{"decrement that equals a wrapped product", i64(math.MaxInt64), i64(3), i64(math.MaxInt64 - 2), ""},
 		{"reset that equals a wrapped sum", u64(math.MaxUint64), u64(3), u64(2), ""},
+		{"product of times", i64(earlier.UnixMilli()), i64(now.UnixMilli()), i32(int32(earlier.UnixMilli() * now.UnixMilli())), ""},
+		{"sum of times", stamp(earlier), i64(now.UnixNano()), i32(int32(earlier.Unix() + now.UnixNano())), ""},
+		{"fraction as an operand", stamp(earlier), i32(medium), i32(int32(earlier.Nanosecond()) * medium), ""},
+		{"fraction as a result", i32(1<<16 + 3), i32(1<<16 + 5), &timestamppb.Timestamp{Nanos: 8<<16 + 15}, ""},
+		{"time plus a period", i64(now.UnixNano()), i64(8e18), i64(now.UnixNano() + 8e18), " + "},
+		{"difference of times", i64(earlier.UnixNano()), i64(now.UnixNano()), i32(int32(now.Sub(earlier))), " - "},
 	} {
 		encoded := func(m proto.Message) CheckedMessage {
 			b, _ := proto.Marshal(m)
 			return CheckedMessage{m.ProtoReflect().Type(), b}
 		}
-		got := Overflow([]CheckedMessage{encoded(test.before), encoded(test.request)}, []CheckedMessage{encoded(test.after)})
+		got := Overflow([]CheckedMessage{encoded(test.before), encoded(test.request)}, []CheckedMessage{encoded(test.after)}, now)
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
