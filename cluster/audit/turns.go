@@ -74,7 +74,7 @@ func (g *group) readTurns() error {
 			}
 			g.report.Turns++
 			if t.GetKind() != actors.SystemKind && t.GetMethod() != "" && t.GetMethod() != protocol.ScheduleMethod && !t.GetFenced() {
-				g.report.Coverage.Method(t.GetKind() + "." + t.GetMethod()).Answer(t.GetRejection())
+				g.cover(t)
 			}
 			g.change(t, e)
 		}
@@ -165,4 +165,15 @@ func (r *Receipt) isOf(t *messages.Turn) bool {
 		return bytes.Equal(r.Client, t.GetRequest().GetClient()) && r.Sequence == t.GetRequest().GetSequence()
 	}
 	return r.Version == 0 || t.GetState() == nil || r.Version == t.GetVersion()
+}
+
+// cover counts the outcome of a handler's turn.
+func (g *group) cover(t *messages.Turn) {
+	m := g.report.Coverage.Method(t.GetKind() + "." + t.GetMethod())
+	hasAtomicSends := t.GetDecides() || len(t.GetLocal().GetSends()) > 0
+	if hasAtomicSends && t.GetRejection() != nil {
+		m.Discard()
+	} else {
+		m.Answer(t.GetRejection())
+	}
 }

@@ -44,6 +44,8 @@ type Method struct {
 	Succeeded int `json:"succeeded"`
 	// Rejected counts rejections by code.
 	Rejected map[string]int `json:"rejected"`
+	// Discarded counts the turns whose transaction a later actor rejected. Only that actor's method counts the rejection.
+	Discarded int `json:"discarded,omitempty"`
 	// Failed counts errors other than rejections.
 	Failed   int `json:"failed"`
 	Panicked int `json:"panicked"`
@@ -106,6 +108,9 @@ func (m *Method) Answer(rejection *messages.Rejection) {
 	}
 }
 
+// Discard counts a turn whose transaction a later actor rejected.
+func (m *Method) Discard() { m.Ran, m.Discarded = m.Ran+1, m.Discarded+1 }
+
 // Fail counts an error.
 func (m *Method) Fail(text string) {
 	m.Ran, m.Failed = m.Ran+1, m.Failed+1
@@ -127,6 +132,7 @@ func (r *Report) Add(other *Report) {
 		m := r.Method(name)
 		m.Ran += o.Ran
 		m.Succeeded += o.Succeeded
+		m.Discarded += o.Discarded
 		m.Failed += o.Failed
 		m.Panicked += o.Panicked
 		if m.Error == "" {

@@ -28,9 +28,6 @@ func (r *Report) Table() []string {
 const codesShown = 8
 
 func (m *Method) rejections() string {
-	if len(m.Rejected) == 0 {
-		return "-"
-	}
 	var list []string
 	for i, code := range sorted(m.Rejected) {
 		if i == codesShown {
@@ -38,6 +35,12 @@ func (m *Method) rejections() string {
 			break
 		}
 		list = append(list, fmt.Sprintf("%s %d", printable(code), m.Rejected[code]))
+	}
+	if m.Discarded > 0 {
+		list = append(list, fmt.Sprintf("(%d by a later actor)", m.Discarded))
+	}
+	if len(list) == 0 {
+		return "-"
 	}
 	return strings.Join(list, ", ")
 }

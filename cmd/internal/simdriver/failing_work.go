@@ -40,5 +40,5 @@ func neverCompleted(c *coverage.Report, kind, handler string) bool {
 		}
 	}
 	m := c.Methods[kind+"."+handler]
-	return m != nil && m.Succeeded == 0 && len(m.Rejected) == 0
+	return m != nil && m.Succeeded+m.Discarded == 0 && len(m.Rejected) == 0
 }

@@ -30,7 +30,8 @@ func (t *Trail) Events() (events []*Event) {
 		states[turn.Actor] = cmp.Or(t.initial[turn.Actor], &consistency.ActorState{}).Clone()
 	}
 	outcomes := t.outcomes()
-	for _, turn := range t.turns {
+	for _, p := range t.causesFirst() {
+		turn := p.Turn
 		state := states[turn.Actor]
 		if state == nil {
 			continue
@@ -43,6 +44,7 @@ func (t *Trail) Events() (events []*Event) {
 			continue
 		}
 		e := t.describe(turn, before, state)
+		e.At = time.Duration(p.at)
 		events = append(events, e)
 		eventOf[turn] = e
 	}
@@ -94,7 +96,7 @@ func (t *Trail) isRun(turn *committed.Turn) bool {
 
 func (t *Trail) describe(turn *committed.Turn, before, after *consistency.ActorState) *Event {
 	e := &Event{
-		At: time.Duration(turn.At), Actor: turn.Actor.String(), From: t.from(turn), Label: turn.Name(), Rank: t.ranks[turn],
+		Actor: turn.Actor.String(), From: t.from(turn), Label: turn.Name(), Rank: t.ranks[turn],
 		Engine: t.isUpkeep(turn), Timer: turn.Message.GetCause().GetFired() != nil,
 	}
 	what, caller := t.log.Call(turn, before)

@@ -13,7 +13,11 @@ func (l *Log) cover(r *Turn) {
 		return
 	}
 	m := l.method(kind, r.Method)
-	if m != nil {
+	switch {
+	case m == nil:
+	case r.discarded():
+		c.Method(m.String()).Discard()
+	default:
 		c.Method(m.String()).Answer(t.GetRejection())
 	}
 	for _, change := range t.GetTimers() {

@@ -88,7 +88,7 @@ func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects [
 		effects = append(effects, "a later actor rejected the transaction, so nothing changed")
 	}
 	if r.LosesRejection() {
-		effects = append(effects, "the sender is not informed: the send has no IfRejected")
+		effects = append(effects, "the sender is not informed: the send has neither Atomic nor IfRejected")
 	}
 	for _, c := range t.GetTimers() {
 		if protocol.IsRuntimeTimer(c) {

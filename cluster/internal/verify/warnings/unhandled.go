@@ -49,8 +49,8 @@ func (c *checker) lostRejection(t *committed.Turn) {
 		w.Handler = from.Method
 		w.Text = fmt.Sprintf("%s was rejected with %s, and has no IfRejected",
 			coverage.Send(from.Actor.Kind, from.Method, s), rejection.GetCode())
-		w.Fix = fmt.Sprintf("Pass actors.IfRejected in %s, or let %s return no error if the send may have no effect.",
-			from.Method, s.GetMethod())
+		w.Fix = fmt.Sprintf("Pass actors.IfRejected in %s, or actors.Atomic() if the rejection must undo that turn. "+
+			"If the send may have no effect, let %s return no error.", from.Method, s.GetMethod())
 		c.warn(from.Actor, w)
 	}
 }

@@ -338,7 +338,7 @@ func TestUnhandledRejectionsAndFailures(t *testing.T) {
 		{"forever", "", forgetsFailure(actors.UnlimitedAttempts, madeUp)},
 	}, "Start")
 	want := "warning  send drops.Start -> drops.Reject was rejected with full, and has no IfRejected (4x)\n" +
-		"         example: drops/a0 in seed 1, no room\n         Pass actors.IfRejected in Start,"
+		"         example: drops/a0 in seed 1, no room\n         Pass actors.IfRejected in Start, or actors.Atomic() if"
 	if !strings.Contains(report.String(), want) {
 		t.Errorf("the report lacks\n%s", want)
 	}
