@@ -1,10 +1,12 @@
 package simdriver
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 func TestLowestFailingSeedIsReported(t *testing.T) {
@@ -24,6 +26,21 @@ func TestLowestFailingSeedIsReported(t *testing.T) {
 	s.end(time.Second)
 	if s.Verdict != "broken" || s.Failure.Seed != 2 {
 		t.Errorf("verdict %s, failure %+v; want seed 2", s.Verdict, s.Failure)
+	}
+}
+
+func TestFailureFollowsTheVerdict(t *testing.T) {
+	s := newSummary(1, nil, t.Logf)
+	s.add(&result{Seed: 1, Coverage: coverage.New(), Violations: []string{"lost"}})
+	s.end(time.Second)
+	for _, wide := range []bool{false, true} {
+		p := new(term.Terminal).Page()
+		p.Wide = wide
+		s.Print(p)
+		lines := strings.Split(p.String(), "\n")
+		if !strings.HasPrefix(lines[0], "BROKEN") || lines[2] != "seed 1: lost" || strings.Contains(p.String(), "speed") != wide {
+			t.Errorf("with wide %t, the output is\n%s", wide, p)
+		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package simdriver
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,36 +23,40 @@ func (s *Summary) Print(p *term.Page) {
 	}
 	p.Linef("%s  %s   %s of virtual time   %s operations%s", p.Paint(tint, verdict), term.Quantity(s.Seeds, "seed"),
 		s.VirtualText(), term.Thousands(int64(s.Operations)), scope)
+	switch {
+	case s.Failure != nil:
+		s.Failure.Print(p)
+		if p.Wide {
+			p.Linef("")
+			s.printStatistics(p)
+		}
+	case s.Unfinished != nil: // the speed explains it
+		s.printStatistics(p)
+		s.Unfinished.Print(p)
+	default:
+		s.printStatistics(p)
+		s.printCoverage(p)
+	}
+}
+
+func (s *Summary) printStatistics(p *term.Page) {
 	if slices.ContainsFunc(s.Scenarios, isScenario) {
 		p.Wrapped("  runs     ", "           ", strings.Join(s.Scenarios, ", "))
 	}
 	p.Linef("  speed    %.0f virtual seconds per second and process", s.Speed)
 	p.Linef("  checks   %s turns repeated; %s repeated with the same result",
 		term.Thousands(int64(s.Replayed)), term.Quantity(s.Repeated, "seed"))
-	counts := func(title string, of map[string]int) {
-		var list []string
-		for _, name := range slices.Sorted(maps.Keys(of)) {
-			list = append(list, fmt.Sprintf("%s %s", name, term.Thousands(int64(of[name]))))
-		}
-		for i, line := range wrap(list, term.LineWidth-11) {
-			if i > 0 {
-				title = ""
-			}
-			p.Linef("  %-8s %s", title, line)
-		}
-	}
-	counts("faults", s.Faults)
+	printCounts(p, "faults", s.Faults)
 	if p.Wide {
-		counts("states", s.Probes)
+		printCounts(p, "states", s.Probes)
 	} else {
 		p.Linef("  states   reached %d kinds of rare states; -o wide lists them", len(s.Probes))
 	}
-	if f := cmp.Or(s.Failure, s.Unfinished); f != nil {
-		f.Print(p)
-		return
-	}
+}
+
+func (s *Summary) printCoverage(p *term.Page) {
 	if p.Wide {
-		counts("effects", s.Coverage.Effects)
+		printCounts(p, "effects", s.Coverage.Effects)
 	}
 	p.Linef("  lines    %s", s.Lines.summary())
 	p.Paragraphs(s.Coverage.Table(), s.Coverage.Basis(), s.Coverage.Findings())
@@ -74,6 +77,20 @@ func (s *Summary) Print(p *term.Page) {
 	case (len(s.Missing) > 0 || hasUnreached) && slices.Contains(s.Scenarios, scenarios.Generated):
 		p.Linef("")
 		p.Linef("To reach more, raise --seeds, or suggest values: --hint kind.Method.field=value")
+	}
+}
+
+// printCounts prints sorted counts after a title.
+func printCounts(p *term.Page, title string, of map[string]int) {
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(of)) {
+		list = append(list, fmt.Sprintf("%s %s", name, term.Thousands(int64(of[name]))))
+	}
+	for i, line := range wrap(list, term.LineWidth-11) {
+		if i > 0 {
+			title = ""
+		}
+		p.Linef("  %-8s %s", title, line)
 	}
 }
 
