@@ -116,6 +116,15 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	if err := cfg.selectScenarios(env); err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	if cfg.Seed == 0 {
+		cfg.Seed = 1 + rand.Uint64N(1_000_000) // short enough to type
+	}
+	cfg.report = cmp.Or(cfg.report, fmt.Sprintf("chaos-%d.html", cfg.Seed))
+	if cfg.report != "-" {
+		if err := cli.CheckOutputFile("report", cfg.report); err != nil {
+			return err
+		}
+	}
 	if cfg.networks {
 		if err := enterNetworks(env, cfg); err != nil {
 			return err
@@ -123,9 +132,6 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 		defer func() { err = errors.Join(err, cfg.processes.Namespaces.Remove()) }()
 	}
 	defer env.ReserveOut()()
-	if cfg.Seed == 0 {
-		cfg.Seed = 1 + rand.Uint64N(1_000_000) // short enough to type
-	}
 	file, err := bench.CreateReceipts(cfg.receipts)
 	if err != nil {
 		return err
@@ -153,8 +159,10 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := chaosReport(env, cfg, result); err != nil {
-		return err
+	reportErr := chaosReport(env, cfg, result)
+	if reportErr != nil { // the verdict matters more
+		cfg.report = "-"
+		defer func() { err = errors.Join(err, reportErr) }()
 	}
 	if err := env.Print(&cfg.out, result, func(p *term.Page) {
 		chaosText(p, result, cfg)
@@ -286,7 +294,6 @@ func chaosReport(env *cli.Env, cfg *chaosConfig, result *chaos.Result) (err erro
 	if cfg.report == "-" {
 		return nil
 	}
-	cfg.report = cmp.Or(cfg.report, fmt.Sprintf("chaos-%d.html", cfg.Seed))
 	pictures, err := result.Draw(filepath.Dir(cfg.report))
 	if err != nil {
 		return err

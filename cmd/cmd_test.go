@@ -74,7 +74,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 // longScripts simulate clusters, put them under load, or move their replicas.
 var longScripts = []string{
 	"access_members", "backup", "backup_store", "chaos", "chaos_scenario", "end_users", "import",
-	"join", "manual", "operate", "secret", "secret_migrate", "secret_missed", "sim", "subcommand_restart", "tasks",
+	"join", "manual", "operate", "report_path", "secret", "secret_migrate", "secret_missed", "sim", "subcommand_restart", "tasks",
 	"workflow", "workflow_debug", "workflow_erase",
 }
 

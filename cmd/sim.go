@@ -110,7 +110,7 @@ simulation makes up their results.`,
 	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
 	f.DurationVar(&cfg.timeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")
 	f.IntVar(&cfg.shrink, "shrink", 200, "number of runs to reduce a failure")
-	f.StringVar(&cfg.report, "report", "ringmaster-sim", "directory for the failure report")
+	f.StringVar(&cfg.report, "report", simdriver.DefaultReportDir, "directory for the failure report")
 	f.BoolVar(&cfg.worker, "worker", false, "run jobs from standard input")
 	_ = f.MarkHidden("worker")
 	complete := func(flag string, names []string) {
@@ -177,6 +177,9 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	}
 	if len(env.Behaviors) == 0 {
 		return exit.Errorf(exit.Usage, "this program has no behaviors to simulate")
+	}
+	if err := simdriver.CheckReportDir(cfg.report); err != nil {
+		return err
 	}
 	if cfg.SampleSize < 0 || (cfg.SampleSize > 0 && cfg.Backup == "") {
 		return exit.Errorf(exit.Usage, "--sample must be positive, and needs --backup")

@@ -37,7 +37,7 @@ func (s *simulation) addFlags(c *cobra.Command) {
 	f.BoolVar(&job.AllowOverflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
 	f.DurationVar(&s.driver.TimeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")
 	f.IntVar(&s.shrink, "shrink", 50, "number of runs to reduce a failure")
-	f.StringVar(&s.report, "report", "ringmaster-sim", "directory for the report of a failed simulation")
+	f.StringVar(&s.report, "report", simdriver.DefaultReportDir, "directory for the report of a failed simulation")
 }
 
 // prepare checks the flags and the scenarios, so that a mistake shows before the scan.
@@ -45,6 +45,9 @@ func (s *simulation) prepare(env *cli.Env) (err error) {
 	d := &s.driver
 	if s.seeds < 0 || d.Job.SampleSize < 1 || d.Job.Duration <= 0 || d.TimeLimit <= 0 {
 		return exit.Errorf(exit.Usage, "--patience, --sample and --duration must be positive, and --seeds must not be negative")
+	}
+	if err := simdriver.CheckReportDir(s.report); err != nil {
+		return err
 	}
 	d.Job.Seed, d.Job.Clients, d.Job.Actors = 1, simdriver.DefaultClients, simdriver.DefaultActors
 	d.Env = env

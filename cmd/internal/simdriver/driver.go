@@ -37,6 +37,17 @@ type Driver struct {
 	variables []string
 }
 
+// DefaultReportDir is the default of --report.
+const DefaultReportDir = "ringmaster-sim"
+
+// CheckReportDir checks the value of --report. It accepts the default, so that a simulation can pass in a read-only directory.
+func CheckReportDir(dir string) error {
+	if dir == DefaultReportDir {
+		return nil
+	}
+	return cli.CheckOutputDir("report", dir)
+}
+
 // Test runs count seeds in processes of the program, and explains the first failure; see [Driver.Explain].
 func (d *Driver) Test(ctx context.Context, count, shrink int, dir string) (*Summary, error) {
 	executable, err := d.Program.Restartable(ctx, "sim")
