@@ -85,8 +85,8 @@ func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 	} else {
 		add(clusterChecks, "")
 	}
-	if d.awaitsUpgrade() {
-		add(upgradeChecks, "")
+	if d.Status != nil && d.Status.Epoch > 0 {
+		add(upgradeChecks(d.First.Level), "")
 	}
 	for _, f := range v.Checks {
 		switch f.Result {

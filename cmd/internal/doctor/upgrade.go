@@ -11,22 +11,22 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/feature"
 )
 
-// upgradeChecks find the clusters for which the upgrade from 0.5.0 takes more than a rolling restart.
-var upgradeChecks = []check{
-	{"upgrade: jobs", (*doctor).checkBackupJobs},
-	{"upgrade: access", (*doctor).checkLimitedClients},
-	{"upgrade: resets", (*doctor).checkResets},
-}
-
-// awaitsUpgrade reports whether the cluster still has the feature level of 0.5.0, or an earlier one.
-func (d *doctor) awaitsUpgrade() bool {
-	return d.Status != nil && d.Status.Epoch > 0 && !feature.Reconciliation.At(d.First.Level)
+// upgradeChecks returns the checks that find out whether the upgrade from a feature level takes more than a rolling restart.
+func upgradeChecks(level uint32) (checks []check) {
+	if level < node.Level {
+		checks = append(checks, check{"upgrade: jobs", (*doctor).checkBackupJobs})
+	}
+	if !feature.Reconciliation.At(level) { // 0.5.0 or earlier
+		checks = append(checks, check{"upgrade: access", (*doctor).checkLimitedClients}, check{"upgrade: resets", (*doctor).checkResets})
+	}
+	return checks
 }
 
 // checkBackupJobs reads the audit log of every node, because backups call only the nodes that have masters.

@@ -7,6 +7,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -16,6 +18,20 @@ func expectFinding(t *testing.T, got Finding, result, end string) {
 	t.Helper()
 	if got.Result != result || !strings.HasSuffix(got.Detail, end) {
 		t.Errorf("got %+v, want the result %s and a detail that ends in %q", got, result, end)
+	}
+}
+
+func TestUpgradeChecksFollowTheLevel(t *testing.T) {
+	for level, want := range map[uint32]string{
+		ring.Level5: "upgrade: jobs, upgrade: access, upgrade: resets", ring.Level6: "upgrade: jobs", node.Level: "",
+	} {
+		var names []string
+		for _, c := range upgradeChecks(level) {
+			names = append(names, c.name)
+		}
+		if got := strings.Join(names, ", "); got != want {
+			t.Errorf("level %d has the checks %q, want %q", level, got, want)
+		}
 	}
 }
 
