@@ -71,16 +71,28 @@ func upgradeFormat5(t *testing.T, release testkit.Release, level uint32) {
 	restored.awaitMembers("upgraded", u.members["upgraded"].ID())
 }
 
-// begin gives a peer a subscription with a lag, and a watch. The hall of the same key gets a member.
-func (u *format5) begin(key string) {
+// beginRelations gives a peer a subscription with a lag, and a watch.
+func (u *format5) beginRelations(key string) {
 	u.t.Helper()
 	u.must("peer/"+key+"/Follow", fmt.Sprintf(`{"id":"1","text":%q}`, key), &struct{}{})
-	u.must("peer/"+key+"/Supervise", fmt.Sprintf(`{"id":"1","accounts":["%s-child"]}`, key), &struct{}{})
+	u.supervise(key)
 	u.publish(key, "handled")
 	u.awaitOnce(key, "Heard", "handled")
 	u.must("peer/"+key+"/Break", `{"amount":3600000}`, &struct{}{})
 	u.publish(key, "failing")
 	u.publish(key, "stored")
+}
+
+// supervise makes a peer start and watch a child, or renew that watch.
+func (u *format5) supervise(key string) {
+	u.t.Helper()
+	u.must("peer/"+key+"/Supervise", fmt.Sprintf(`{"id":"1","accounts":["%s-child"]}`, key), &struct{}{})
+}
+
+// begin begins the relations of a peer. The hall of the same key gets a member.
+func (u *format5) begin(key string) {
+	u.t.Helper()
+	u.beginRelations(key)
 	m, err := member.Join(u.ctx, member.Config{Nodes: u.p.Addresses()}, app.MoveIn, key, &pb.Job{})
 	u.require(err)
 	u.t.Cleanup(func() { m.Leave(u.ctx) })

@@ -39,12 +39,19 @@ func TestUpgrade(t *testing.T) {
 	for commit := range strings.FieldsSeq(*upgradeFrom) {
 		t.Run(commit, func(t *testing.T) {
 			release := testkit.OpenRelease(t, commit)
-			level := upgradeCluster(t, release.Build(t, "cmd/ringmaster"), newer)
+			older := release.Build(t, "cmd/ringmaster")
+			level := upgradeCluster(t, older, newer)
+			if level >= secretLevel {
+				t.Run("secret", func(t *testing.T) { upgradeFromSecret(t, older, newer, level) })
+			}
 			if level >= transactionsLevel {
 				t.Run("format 4", func(t *testing.T) { upgradeFormat4(t, release, level) })
 			}
 			if level >= relationsLevel {
 				t.Run("format 5", func(t *testing.T) { upgradeFormat5(t, release, level) })
+			}
+			if level >= reconciliationLevel {
+				t.Run("format 6", func(t *testing.T) { upgradeFormat6(t, release, level) })
 			}
 		})
 	}
@@ -168,7 +175,11 @@ type upgrading struct {
 
 // call retries a request, with the same request ID, until it is answered.
 func (u *upgrading) call(path, body string, into any) error {
-	number := u.calls.Add(1)
+	return u.callAs(u.calls.Add(1), path, body, into)
+}
+
+// callAs is call for the request with a number.
+func (u *upgrading) callAs(number int64, path, body string, into any) error {
 	for attempt := int(number); ; attempt++ {
 		addresses := u.p.Addresses()
 		request, err := http.NewRequestWithContext(u.ctx, http.MethodPost,
