@@ -156,6 +156,9 @@ func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
 	t.addEffect(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
 	if old := t.repeatingTimer(name); old != nil && t.activation.allows(feature.ContinuedTimers) {
 		timer.Due = s.dueAfterReplacing(old, timer, t.now)
+		if m := t.activation.behavior.byName[method]; m != nil && protocol.SameMessage(m.Request, old.GetPayload(), payload) {
+			timer.Payload = old.GetPayload()
+		}
 		// If the timer has fired, or the turn has changed it, old is not what is stored.
 		if old == t.activation.timers[name] && proto.Equal(old, timer) {
 			return // a change would write its rows, and end the pause of a timer that fails
