@@ -78,8 +78,9 @@ func Every(d time.Duration) SendOption {
 // the same name replaces the old timer, and [Tx.Cancel] cancels a timer by its name. A timer without a
 // name can be neither replaced nor canceled.
 //
-// A repeating timer that is set again with the same command and the same [Every] or [Cron] continues: it takes the new
-// message and policy, and neither loses nor repeats a run. To restart it, cancel it first, or choose another start with [In] or [At].
+// A repeating timer that is set again with the same command and the same times continues: it takes the new message and policy, and
+// neither loses nor repeats a run. [Every] without [At] counts from now, so setting it again postpones a run that is not due yet.
+// To restart a timer, cancel it first, or choose another start with [In] or [At].
 func Named(name string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.name = name
@@ -190,6 +191,9 @@ func (s *sendSpec) dueAfterReplacing(old, timer *messages.Timer, now time.Time) 
 		return timer.GetDue()
 	}
 	if !s.hasStart {
+		if s.cron == nil && old.GetDue() > now.UnixNano() {
+			return timer.GetDue() // Every counts from now, so programs set it again in order to postpone it
+		}
 		return min(old.GetDue(), timer.GetDue())
 	}
 	// Both timers are the same schedule if they have the same times, and neither begins after the next of these.

@@ -312,7 +312,7 @@ func TestSettingARepeatingTimerAgain(t *testing.T) {
 	}{
 		"cron":                    {options{cron}, options{cron}, unchanged},
 		"period":                  {options{every}, options{every}, unchanged},
-		"period that is not over": {options{actors.Every(time.Minute)}, options{actors.Every(time.Minute)}, unchanged},
+		"period that is not over": {options{actors.Every(time.Minute)}, options{actors.Every(time.Minute)}, "t=1m25s was 1m0s"},
 		"at once":                 {options{every}, options{actors.In(0), every}, unchanged},
 		"another policy":          {options{cron}, options{cron, actors.OnDowntime(actors.All)}, "t=10s was 10s"},
 		"cron with a past start":  {options{cron, at(20)}, options{cron, at(10)}, unchanged},

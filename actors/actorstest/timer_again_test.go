@@ -14,7 +14,7 @@ func TestTimerThatIsSetAgainRunsOnceForEachTime(t *testing.T) {
 	cron := actors.Cron("*/10 * * * * *", "UTC")
 	start := actors.At(actorstest.Start.Add(10 * time.Second))
 	for name, when := range map[string][]actors.SendOption{
-		"every": {every}, "cron": {cron}, "every with a start": {every, start}, "cron with a start": {cron, start},
+		"cron": {cron}, "every with a start": {every, start}, "cron with a start": {cron, start},
 	} {
 		for _, atomic := range []bool{false, true} {
 			b := newBench(t)

@@ -76,7 +76,6 @@ func TestScheduleThatIsSetAgainLosesNoRun(t *testing.T) {
 	touch := actors.NewCommand[*trialpb.Nothing, *trialpb.Nothing]("sweeper", "Touch")
 	sweep := actors.NewInternalCommand[*trialpb.Nothing, *trialpb.Nothing]("sweeper", "Sweep")
 	runs := actors.NewQuery[*trialpb.Nothing, *trialpb.Alarm]("sweeper", "Runs")
-	when := map[string]actors.SendOption{"cron": actors.Cron("*/5 * * * * *", "UTC"), "every": actors.Every(period)}
 	ensure := func(tx alarmTx, _ *trialpb.Nothing) (*trialpb.Nothing, error) {
 		if due := tx.Due(); !due.IsZero() {
 			last := time.Unix(0, int64(tx.State.GetGenerations()))
@@ -85,7 +84,12 @@ func TestScheduleThatIsSetAgainLosesNoRun(t *testing.T) {
 			}
 			tx.State.Generations = uint64(due.UnixNano())
 		}
-		sweep.Schedule(tx, nil, when[tx.Actor().Key], actors.Named("sweep"), actors.OnDowntime(actors.All))
+		next := actors.At(tx.Now().Truncate(period).Add(period))
+		options := []actors.SendOption{actors.Cron("*/5 * * * * *", "UTC")}
+		if tx.Actor().Key == "every" {
+			options = []actors.SendOption{actors.Every(period), next}
+		}
+		sweep.Schedule(tx, nil, append(options, actors.Named("sweep"), actors.OnDowntime(actors.All))...)
 		return nil, nil
 	}
 	keys := []string{"cron", "every"}
