@@ -64,7 +64,7 @@ func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 		message += a.sources.Origins(message)
 	}
 	if errorIDOf(err, code) == apitypes.ErrorIDUnauthenticated && ran != nil && lacksToken(ran) {
-		message += "\nno token was sent; " + nodeapi.TokenAdvice
+		message += "\nno token was sent; " + nodeapi.TokenAdvice + "\nif you use a client certificate, it may be revoked"
 	}
 	message = a.Pasteable(certdir.HideSecrets(message))
 	fmt.Fprintf(a.Err, "%s %s\n", a.PaintErr(term.Red, "error "+errorIDOf(err, code)+":"), message)
