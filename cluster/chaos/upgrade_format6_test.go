@@ -2,12 +2,13 @@ package chaos
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -136,12 +137,15 @@ func (u *format6) finishCrowd() {
 
 func (u *format6) callCrowd(method, body string) {
 	u.t.Helper()
-	var callers errgroup.Group
-	callers.SetLimit(32)
-	for _, key := range u.crowd {
-		callers.Go(func() error { return u.call("peer/"+key+"/"+method, body, &struct{}{}) })
+	for keys := range slices.Chunk(u.crowd, 32) {
+		var callers sync.WaitGroup
+		errs := make([]error, len(keys))
+		for i, key := range keys {
+			callers.Go(func() { errs[i] = u.call("peer/"+key+"/"+method, body, &struct{}{}) })
+		}
+		callers.Wait()
+		u.require(errors.Join(errs...))
 	}
-	u.require(callers.Wait())
 }
 
 // deposit makes a call whose session has one answer. The returned function repeats it, and checks that it ran once.

@@ -143,7 +143,8 @@ func (u *secured) access(node string, args ...string) string {
 	args = append([]string{"access"}, append(args, "--certs-dir", filepath.Join(u.p.cfg.Dir, node, "data", "certs"))...)
 	c := exec.CommandContext(u.ctx, u.programs[node], args...)
 	var messages strings.Builder
-	c.Env, c.Stderr = environment(), &messages
+	c.Env = environment()
+	c.Stderr = &messages
 	text, err := c.Output()
 	if err != nil {
 		u.t.Fatalf("%q on %s: %v\n%s%s", args, node, err, text, &messages)
