@@ -36,7 +36,9 @@ func TestOutdatedSecretIsFoundWithoutTheClientPort(t *testing.T) {
 	first, release, err := machine.ClaimPorts(t.Context())
 	must(err)
 	defer release()
-	port := func(offset int) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(first+offset)) }
+	port := func(offset int) netip.AddrPort {
+		return netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(first+offset))
+	}
 	links, err := tls.Listen("tcp", port(peerOffset).String(), config)
 	must(err)
 	defer links.Close()
