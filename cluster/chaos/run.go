@@ -258,7 +258,7 @@ func (r *run) draw(rng *rand.Rand) fault {
 
 // begin injects a fault.
 func (r *run) begin(f fault, rng *rand.Rand, length time.Duration) (end func() error, err error) {
-	if len(r.running()) == 0 {
+	if len(r.stopped) > 0 && len(r.running()) == 0 {
 		return nil, nil
 	}
 	at := r.rec.now()
