@@ -41,7 +41,7 @@ func TestSuggestedCommandsCanBePasted(t *testing.T) {
 	for _, test := range []struct{ text, shop string }{
 		{"look with 'ringmaster status'", "look with 'bin/shop status" + reach + "'"},
 		{"ringmaster node recommission n2", "bin/shop node recommission" + reach + " n2"},
-		{"ringmaster probe ready", "bin/shop probe --addr n1:1,n2:2 ready"},
+		{"ringmaster probe ready", "bin/shop probe" + reach + " ready"},
 		{"ringmaster certs renew --finish-ca", "bin/shop certs renew --addr n1:1,n2:2 --certs-dir 'my certs' --finish-ca"},
 		{"start one: ringmaster dev", "start one: bin/shop dev"},
 		{"ringmaster recover apply --addr n1:1 --confirm x", "bin/shop recover apply --addr n1:1 --confirm x"},

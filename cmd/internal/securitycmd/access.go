@@ -59,7 +59,7 @@ func Access(env *cli.Env) *cobra.Command {
 		Use:   "access",
 		Short: "Manage tokens and roles",
 		Long: `Manages the access file of a cluster, which says who may do what. The commands
-change the file on this machine. They then ask the node that uses it to pass the
+change the file on this machine. They then ask a running node to pass the
 change on, and say which members obey it.
 
 Roles:

@@ -22,7 +22,7 @@ within seconds, and so do the tickets and join tokens that it has issued.
 
 The command names the members that obey the revocation. It fails if a running
 node does not, if most members are missing, or if a node has used the file and
-none answers. The revocation stays in the file, so the command is safe to repeat.`,
+none answers. The revocation stays in the file, and repeating it is safe.`,
 		Example: "  ringmaster access revoke web\n  ringmaster access revoke --user alice\n  ringmaster access revoke 0A:1B:2C",
 		Args:    cli.Between(1, 1, "the name of a token or certificate"),
 		RunE:    func(c *cobra.Command, args []string) error { return revoke(c.Context(), env, &path, args[0], user) },
