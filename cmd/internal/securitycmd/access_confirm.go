@@ -90,7 +90,8 @@ func (p *accessPath) confirm(ctx context.Context, env *cli.Env, c accessChange) 
 		return nil
 	case err != nil && known:
 		return exit.Errorf(exit.Unreachable, "could not ask any running node (%w), so no member is known to obey %s. "+
-			"It is saved in %s, and spreads when a node starts with that file; to be sure, %s", err, c.noun, p.name(), nodeFileAdvice)
+			"It is saved in %s, and spreads once a node runs with that file. If other nodes run, repeat the command "+
+			"on one of them, with its --certs-dir or --access-file", err, c.noun, p.name())
 	case err != nil:
 		env.Say("warning: could not ask any running node, so no member is known to obey %s. "+
 			"It is saved in %s for nodes that start with that file. If the cluster runs, %s", c.noun, p.name(), nodeFileAdvice)
