@@ -140,6 +140,25 @@ func testMemberThatIsBehindIsReported(t *testing.T) {
 	wantSync(t, nodes[1], map[string]string{"n1": apitypes.AccessNotShared, "n3": apitypes.AccessNotShared})
 }
 
+func TestIsolatedNodeBlamesNoOther(t *testing.T) { inVirtualTime(t, testIsolatedNodeBlamesNoOther) }
+
+func testIsolatedNodeBlamesNoOther(t *testing.T) {
+	nodes, configs := startWithRoles(t, 3)
+	waitFor(t, "an exchange with both", func() bool { return nodes[0].share.Informed() })
+	for _, n := range nodes[1:] {
+		if err := n.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, "the link to end", func() bool { return !nodes[0].members.Linked(n.ID()) })
+	}
+	addNamedToken(t, configs[0].AccessFile, "new")
+	wantSync(t, nodes[0], map[string]string{"n2": apitypes.AccessUnreachable, "n3": apitypes.AccessUnreachable})
+	awaitAccessAlert(t, nodes[0], "access_behind", true)
+	if alerts := nodes[0].share.Alerts(); len(alerts) != 1 || !strings.HasPrefix(alerts[0].Message, "n1 does not reach most members") {
+		t.Errorf("alerts: %v", alerts)
+	}
+}
+
 func TestMemberWithARemovedCAIsReported(t *testing.T) {
 	inVirtualTime(t, testMemberWithARemovedCAIsReported)
 }

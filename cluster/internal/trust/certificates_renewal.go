@@ -53,8 +53,8 @@ func RenewalClient(t *TLS, self *messages.Member, table func() *messages.Table) 
 // check reads the node's files, and follows the other members' CA now.
 func (w *CertificateWatch) check(ctx context.Context) {
 	if w.tls.Source != nil {
-		_, _ = w.tls.Source.Reload() // the source reports files that stay unusable
-		w.Renew(ctx)
+		_, _ = w.tls.Source.Reload()        // the source reports files that stay unusable
+		w.Renew(context.WithoutCancel(ctx)) // the node that has asked may give up first
 	}
 }
 

@@ -18,6 +18,9 @@ import (
 // This file connects a node to the API of other nodes. Requests travel through tunnels to their ports for links, because a firewall
 // may open the port for clients only to clients.
 
+// fallbackTimeout limits the attempt at a node's port for clients. Behind a firewall, it delays every request to a node that is down.
+const fallbackTimeout = 500 * time.Millisecond
+
 // Tunnels finds other nodes and opens tunnels to them. The zero value knows no node.
 type Tunnels struct {
 	// NodeAt returns the other node that has an address for clients or for links, or nil.
@@ -27,7 +30,7 @@ type Tunnels struct {
 
 // dial connects to the API of the node at an address. verified means that a tunnel has checked the node's certificate.
 func (t Tunnels) dial(ctx context.Context, address string) (conn net.Conn, verified bool, err error) {
-	direct := func() (net.Conn, error) {
+	direct := func(ctx context.Context) (net.Conn, error) {
 		return sched.DialWith(ctx, &net.Dialer{Control: machine.KeepReserve}, "tcp", address)
 	}
 	var node *messages.Member
@@ -35,7 +38,7 @@ func (t Tunnels) dial(ctx context.Context, address string) (conn net.Conn, verif
 		node = t.NodeAt(address)
 	}
 	if !feature.Tunnels.At(node.GetLevel()) {
-		conn, err = direct()
+		conn, err = direct(ctx)
 		return conn, false, err
 	}
 	conn, verified, err = t.Links.DialTunnel(ctx, node.GetNodeId())
@@ -44,7 +47,9 @@ func (t Tunnels) dial(ctx context.Context, address string) (conn net.Conn, verif
 	}
 	// A node whose links are cut may still take a revocation. A node that has answered would answer the same on its other port.
 	if _, answered := errors.AsType[*transport.HandshakeError](err); !answered && address == node.GetApiAddress() {
-		if conn, err := direct(); err == nil {
+		ctx, cancel := context.WithTimeout(ctx, fallbackTimeout)
+		defer cancel()
+		if conn, err := direct(ctx); err == nil {
 			return conn, false, nil
 		}
 	}

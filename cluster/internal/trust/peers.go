@@ -16,7 +16,7 @@ type Members interface {
 	Linked(nodeID string) bool
 	// Alive reports whether gossip sees that a node runs.
 	Alive(nodeID string) bool
-	// Others are the other members, and Removed the former members that still run.
+	// Others are the other members, and Removed the former members that still run. Each call returns a new list.
 	Others() []*messages.Member
 	Removed() []*messages.Member
 }

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // This file tells commands, the status and the log which nodes lack the current rules.
@@ -74,6 +76,9 @@ func (s *Share) syncWith(ctx context.Context, n otherNode) apitypes.NodeAccess {
 
 // eachBehind calls f, under the lock, for each node that has missed an edit, or has a link but has never taken the rules.
 func (s *Share) eachBehind(f func(n otherNode, p *peerRules, linked bool)) {
+	if ring.IsFormer(s.members.Table(), s.self.GetNodeId()) {
+		return // its edits no longer count
+	}
 	text, _ := s.policy.Shared()
 	current := sha256.Sum256(text)
 	others := otherNodes(s.members)
@@ -106,6 +111,7 @@ func (s *Share) Alerts() (alerts []apitypes.Alert) {
 	if s == nil {
 		return nil
 	}
+	isolated := s.isolated()
 	s.eachBehind(func(n otherNode, p *peerRules, linked bool) {
 		name := n.GetName()
 		a := apitypes.Alert{
@@ -123,11 +129,25 @@ func (s *Share) Alerts() (alerts []apitypes.Alert) {
 		case linked:
 			a.Message += p.err.Error()
 			a.Fix = "check the log of " + name + "; if it runs 0.6.0 or older, upgrade it, or let the nodes reach each other's client port"
+		case isolated:
+			// The others may well be the working cluster, so the operator must not be sent away from them.
+			a.Message = s.self.GetName() + " does not reach most members, so its access rules may differ from theirs"
+			a.Fix = "restore its links; until then, run 'ringmaster access revoke' on both sides"
 		default:
 			a.Message += "it is down or cut off"
 			a.Fix = "keep clients away from " + name + " until it has a link again; it then gets the rules within a second"
 		}
-		alerts = append(alerts, a)
+		if !slices.ContainsFunc(alerts, func(known apitypes.Alert) bool { return known.Message == a.Message }) {
+			alerts = append(alerts, a)
+		}
 	})
 	return alerts
+}
+
+// isolated reports whether the members without a link to this node are a majority.
+func (s *Share) isolated() bool {
+	others := s.members.Others()
+	members := len(others) + 1
+	missing := slices.DeleteFunc(others, func(m *messages.Member) bool { return s.members.Linked(m.GetNodeId()) })
+	return 2*len(missing) > members
 }

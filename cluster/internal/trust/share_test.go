@@ -71,7 +71,7 @@ type onlyMembers []*messages.Member
 
 func (list onlyMembers) Table() *messages.Table { return &messages.Table{Members: list} }
 
-func (list onlyMembers) Others() []*messages.Member { return list }
+func (list onlyMembers) Others() []*messages.Member { return slices.Clone(list) }
 
 func (onlyMembers) Removed() []*messages.Member { return nil }
 
