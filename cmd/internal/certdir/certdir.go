@@ -6,14 +6,16 @@ package certdir
 import (
 	"errors"
 	"io/fs"
-	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // Files in the directory besides certificates.
@@ -21,6 +23,9 @@ const (
 	GossipKeyFile = "gossip.key"
 	AccessFile    = "access.yaml"
 )
+
+// gossipPort is the default one.
+const gossipPort = 7422
 
 // Dir is a directory of certificates.
 type Dir struct {
@@ -93,16 +98,22 @@ func fileNames(dir string) []string {
 	return names
 }
 
-// GossipAddress is the gossip address of the directory's own node, if it uses the default port.
-func (d *Dir) GossipAddress(local bool) string {
-	host := "127.0.0.1"
-	if config, err := certs.Load(d.Path, certs.NodeOwner); err == nil && !local {
-		for _, ip := range config.Certificates[0].Leaf.IPAddresses {
-			if !ip.IsLoopback() {
-				host = ip.String()
-				break
-			}
+// GossipAddress is the gossip address at which another host reaches the directory's own node, if that uses the default port.
+func (d *Dir) GossipAddress(n ownaddress.Network, from []netip.Addr) string {
+	own := netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	cert := d.NodeCertificate()
+	if cert == nil || (len(from) > 0 && from[0].IsLoopback()) {
+		return netip.AddrPortFrom(own, gossipPort).String()
+	}
+	certified := func(ip netip.Addr) bool { return !ip.IsLoopback() && cert.VerifyHostname(ip.String()) == nil }
+	if chosen := ownaddress.Choose(n, ownaddress.Evidence{Members: from, Certified: certified}).Addr; certified(chosen) {
+		return netip.AddrPortFrom(chosen, gossipPort).String()
+	}
+	// The directory may be on another machine than its node.
+	for _, ip := range slices.Backward(cert.IPAddresses) {
+		if address, _ := netip.AddrFromSlice(ip); !ip.IsLoopback() {
+			own = address.Unmap()
 		}
 	}
-	return net.JoinHostPort(host, "7422")
+	return netip.AddrPortFrom(own, gossipPort).String()
 }

@@ -145,20 +145,24 @@ func (d *Dir) AddNode(name string, hosts []string) (string, error) {
 	if err := writeOwner(dir, certs.NodeOwner, authority, pair); err != nil {
 		return "", err
 	}
-	// Without the access file, the node would accept every client.
-	for _, name := range []string{GossipKeyFile, AccessFile} {
+	return dir, d.copyShared(dir, GossipKeyFile, AccessFile) // without the access file, the node would accept every client
+}
+
+// copyShared copies files that all nodes have to the directory for another node.
+func (d *Dir) copyShared(to string, names ...string) error {
+	for _, name := range names {
 		text, err := os.ReadFile(filepath.Join(d.Path, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err == nil {
-			err = certs.WriteFile(filepath.Join(dir, name), text)
+			err = certs.WriteFile(filepath.Join(to, name), text)
 		}
 		if err != nil {
-			return "", err
+			return err
 		}
 	}
-	return dir, nil
+	return nil
 }
 
 // AddedNodes counts the subdirectories of nodes.

@@ -64,6 +64,13 @@ func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
 			next.Write(pair.Dir, pair.owner)); err != nil {
 			return nil, false, err
 		}
+		// The operator copies this directory to its node again, which must not undo a rotation of the gossip key. The node merges an
+		// old access file with its own.
+		if pair.owner == certs.NodeOwner && pair.Dir != d.Path && exists(filepath.Join(pair.Dir, GossipKeyFile)) {
+			if err := d.copyShared(pair.Dir, GossipKeyFile); err != nil {
+				return nil, false, err
+			}
+		}
 	}
 	return pairs, authority.Rotating(), nil
 }

@@ -83,6 +83,7 @@ func (s *Settings) joinFirst(ctx context.Context, t *term.Terminal, token *enrol
 	if _, err := os.Lstat(filepath.Join(s.Dir, storeDir)); err == nil {
 		return nil, fmt.Errorf("%s belongs to a node that did not join with a token; use another --data-dir", s.Dir)
 	}
+	t.Say("asking %s for a certificate; this machine must reach that port for clients", token.Address)
 	joined, err := enroll.Join(ctx, token, *o)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,9 @@
 package securitycmd
 
 import (
+	"context"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // certsFlags adds the flags that the commands for certificates share.
@@ -117,30 +120,35 @@ machine. Clients and nodes reject addresses that the certificate does not
 have.`,
 		Example: "  ringmaster certs node n2 10.0.0.6\n  ringmaster certs node n2 db2.example 10.0.0.6 --days 90",
 		Args:    cli.Between(2, 100, "a node name and its addresses"),
-		RunE:    func(_ *cobra.Command, args []string) error { return certsNode(env, &d, args[0], args[1:]) },
+		RunE:    func(c *cobra.Command, args []string) error { return certsNode(c.Context(), env, &d, args[0], args[1:]) },
 	}
 	certsFlags(c, &d)
 	return c
 }
 
-func certsNode(env *cli.Env, d *certdir.Dir, name string, hosts []string) error {
+func certsNode(ctx context.Context, env *cli.Env, d *certdir.Dir, name string, hosts []string) error {
 	dir, err := d.AddNode(name, hosts)
 	if err != nil {
 		return err
 	}
+	var from []netip.Addr // a name is not looked up: the new machine may not exist yet
+	if ip, err := netip.ParseAddr(hosts[0]); err == nil {
+		from = append(from, ip)
+	}
+	join := d.GossipAddress(ownaddress.ReadNetwork(ctx), from)
 	p := env.Page()
 	if ip := net.ParseIP(hosts[0]); ip != nil && ip.IsLoopback() {
 		port := 7420 + 10*d.AddedNodes()
 		at := func(offset int) string { return net.JoinHostPort(hosts[0], strconv.Itoa(port+offset)) }
 		p.Linef("Created %s with the files for %s, a node on this machine. Start it:\n", dir, name)
 		p.Linef("  ringmaster node --certs-dir %s --data-dir %s --listen %s --peer-listen %s --gossip-listen %s --join %s",
-			term.Quote(dir), "ringmaster-data-"+name, at(0), at(1), at(2), d.GossipAddress(true))
+			term.Quote(dir), "ringmaster-data-"+name, at(0), at(1), at(2), join)
 	} else {
 		p.Linef("Created %s with the files for %s. Copy the directory to its machine:\n", dir, name)
 		p.Linef("  scp -r %s %s:certs", term.Quote(dir), hosts[0])
 		p.Linef("\nStart the node there:\n")
 		p.Linef("  ringmaster node --certs-dir certs --data-dir ringmaster-data --listen :7420 --advertise %s --join %s",
-			hosts[0], d.GossipAddress(false))
+			hosts[0], join)
 	}
 	p.Linef("\n--join is the gossip address of a running node, here of the first one.")
 	return env.Write(p)
