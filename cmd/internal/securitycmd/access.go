@@ -317,6 +317,8 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 
 // current returns the file after its node has caught up, and warns if the cluster obeys other rules.
 func (p *accessPath) current(ctx context.Context, env *cli.Env, file *access.File) *access.File {
+	ctx, cancel := context.WithTimeout(ctx, 2*connectTimeout) // the file may be a copy, far from its nodes
+	defer cancel()
 	clients, _ := p.clients()
 	view, _, err := syncAccess(ctx, clients)
 	if err != nil {
