@@ -21,7 +21,14 @@ import (
 // undo takes back the payments of a period, while new ones arrive. The first attempt is interrupted.
 func (l *life) undo() {
 	since := time.Now()
-	l.letWork(3)
+	l.letWork(1)
+	// The repair skips payments whose accounts change again. If it has to wait for a crashed node, that may be all of the workload's.
+	l.alongside(transactionFeature, func(u *use) error {
+		accounts := []string{u.key() + "payer", u.key() + "payee"}
+		u.expectPayment("", accounts)
+		return u.commit(app.Pay, u.job(accounts[1]))
+	})
+	l.letWork(2)
 	until := time.Now()
 	l.letWork(1)
 	command := l.archive.withKeys("actor", "undo", app.Accounts, "--method", app.Pay.Name(), "--yes", "-o", "json",
