@@ -33,7 +33,7 @@ func contentsOf(d protoreflect.MessageDescriptor) contents {
 	if !ok {
 		var c contents
 		c.add(d, map[protoreflect.FullName]bool{})
-		known, _ = knownContents.LoadOrStore(d, c)
+		known, _ = knownContents.LoadOrStore(d, c) //ringmaster:allow it depends only on the type, so it is the same in every turn
 	}
 	return known.(contents)
 }
