@@ -54,7 +54,7 @@ func repeatAt(ctx context.Context, node nodeClient, rules string, c accessChange
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }() // it has only hashes of tokens
 	file := filepath.Join(dir, certdir.AccessFile)
 	if err := errors.Join(os.WriteFile(file, []byte(rules), 0o600), c.edit(file)); err != nil {
 		return err
