@@ -40,7 +40,7 @@ type Bucket[V proto.Message] struct{ name string }
 // a generated message.
 //
 // Kinds may use one name for different types. Exports and change feeds then take the token that is nearest to a kind's
-// [Define], so create each one in the function, file or package that defines only its kind.
+// [Define], so create each one in the function, file or package that defines only its kind, and not inside a handler.
 func NewBucket[V proto.Message](name string) Bucket[V] {
 	var zero V
 	if any(zero) == nil {
