@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -119,6 +120,12 @@ func (c Client) Read(ctx context.Context, r Request) (http.Header, []byte, error
 		return nil, nil, &Error{Address: r.Address, StatusCode: response.StatusCode, Status: response.Status, Problem: problem}
 	}
 	return response.Header, body, nil
+}
+
+// IsLoopback reports whether a host:port is on loopback.
+func IsLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address) // after an error, the host is empty
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
 func readBody(address string, body io.Reader, limit int) ([]byte, error) {

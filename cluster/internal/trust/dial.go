@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -59,7 +60,7 @@ func (t Tunnels) dial(ctx context.Context, address string) (conn net.Conn, verif
 // addressOf returns the address for requests to a node. If nodes serve clients only on their own loopback, they all have the same
 // address for clients, and only the address for links tells them apart.
 func addressOf(api, peer string) string {
-	if onLoopback(api) && peer != "" && !onLoopback(peer) {
+	if nodehttp.IsLoopback(api) && peer != "" && !nodehttp.IsLoopback(peer) {
 		return peer
 	}
 	return api
@@ -67,11 +68,6 @@ func addressOf(api, peer string) string {
 
 func addressOfMember(m *messages.Member) string {
 	return addressOf(m.GetApiAddress(), m.GetPeerAddress())
-}
-
-func onLoopback(address string) bool {
-	host, _, _ := net.SplitHostPort(address)
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
 // idleConnectionsMax is enough for the parallel requests of a backup.

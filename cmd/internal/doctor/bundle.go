@@ -214,7 +214,7 @@ func (b *bundle) collectProfiles(ctx context.Context) {
 		b.add("profiles", nil, errors.New("no --debug-addr; nodes serve profiles with --debug-listen"))
 		return
 	}
-	if !nodeapi.IsLoopback(b.DebugAddr) {
+	if !nodehttp.IsLoopback(b.DebugAddr) {
 		b.add("profiles", nil, fmt.Errorf("--debug-addr %s is not on this machine", b.DebugAddr))
 		return
 	}

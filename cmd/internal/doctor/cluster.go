@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // FailingActorsCheck is the name of the check whose details name actors.
@@ -121,7 +122,7 @@ func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.
 	for _, m := range d.Members() {
 		switch address := of(m); {
 		case address == "":
-		case nodeapi.IsLoopback(address) && !nodeapi.IsLoopback(d.Client.Remote.Addrs[0]):
+		case nodehttp.IsLoopback(address) && !nodehttp.IsLoopback(d.Client.Remote.Addrs[0]):
 			findings = append(findings,
 				failure("restart "+m.Name+" with --advertise HOST", "%s advertises %s, which no other machine can reach", m.Name, address))
 		default:

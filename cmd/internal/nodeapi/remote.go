@@ -133,13 +133,6 @@ func (r *Remote) DashboardURL(ctx context.Context) (string, error) {
 	return "", r.unreached(failed)
 }
 
-// IsLoopback reports whether an address is on loopback.
-func IsLoopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || (ip != nil && ip.IsLoopback()))
-}
-
 // FriendlyAddr writes localhost for the loopback address.
 func FriendlyAddr(addr string) string {
 	host, port, err := net.SplitHostPort(addr)

@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // joinedDir is the directory in --data-dir for what a node gets from a join token or a cluster secret.
@@ -54,7 +55,7 @@ func (s *Settings) join(ctx context.Context, t *term.Terminal) error {
 	}
 	s.CertsDir, s.Name = o.Dir, joined.Name
 	s.Join = append(s.Join, joined.Join...)
-	if s.Given("port") && !nodeapi.IsLoopback(token.Address) {
+	if s.Given("port") && !nodehttp.IsLoopback(token.Address) {
 		s.listenOn("")
 	}
 	if s.choosesPorts() {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 const (
@@ -133,7 +134,7 @@ func freeAddress(ctx context.Context, other string) (string, error) {
 		return "", fmt.Errorf("--join-token: the port %q is not a number", text)
 	}
 	host := ""
-	if nodeapi.IsLoopback(other) {
+	if nodehttp.IsLoopback(other) {
 		host = "127.0.0.1"
 	}
 	for port := first; port < min(first+blocks*portStep, portMax); port += portStep {

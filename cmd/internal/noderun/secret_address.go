@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
-	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
@@ -31,7 +31,7 @@ func namedHost(address string) string {
 // staysLocal reports whether --join has only loopback addresses. A name that resolves to loopback does not count: many machines
 // have such an entry for their own name.
 func staysLocal(join []string) bool {
-	return len(join) > 0 && !slices.ContainsFunc(join, func(a string) bool { return !nodeapi.IsLoopback(a) })
+	return len(join) > 0 && !slices.ContainsFunc(join, func(a string) bool { return !nodehttp.IsLoopback(a) })
 }
 
 // hostLabel is the part of a host name that fits into a node's name and certificate.

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // setTimeout is longer than the nodes wait for a location, so that their errors arrive.
@@ -186,7 +187,7 @@ func (f *setFlags) apply(s *backups.Schedule) error {
 
 // resolve makes a relative path absolute if the nodes run on this machine. Other nodes reject it.
 func resolve(location string, addrs []string) string {
-	elsewhere := slices.ContainsFunc(addrs, func(a string) bool { return !nodeapi.IsLoopback(a) })
+	elsewhere := slices.ContainsFunc(addrs, func(a string) bool { return !nodehttp.IsLoopback(a) })
 	if elsewhere || strings.TrimSpace(location) == "" || backups.IsRemote(location) || backups.Check(location) != nil {
 		return location
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // JoinToken returns the command 'join-token'.
@@ -60,7 +61,7 @@ func createJoinToken(ctx context.Context, env *cli.Env, c *nodeapi.Client, m *en
 		view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, term.Quote(view.Token)),
 	}
 	where := "another machine"
-	if token, err := enroll.ParseToken(view.Token); err == nil && nodeapi.IsLoopback(token.Address) {
+	if token, err := enroll.ParseToken(view.Token); err == nil && nodehttp.IsLoopback(token.Address) {
 		where = "this machine (the node listens on loopback only)"
 	}
 	env.Say("Paste this on %s within %s. It admits %s:",
