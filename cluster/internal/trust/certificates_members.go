@@ -164,7 +164,7 @@ func (w *CertificateWatch) Sync(ctx context.Context) *apitypes.CertificatesSync 
 		node := &nodes[i+1]
 		node.Name = n.GetName()
 		node.Removed = n.removed
-		if !w.members.Linked(n.GetNodeId()) && !w.members.Alive(n.GetNodeId()) {
+		if n.isDown(w.members) {
 			continue
 		}
 		asking.Go(func() {
@@ -172,7 +172,7 @@ func (w *CertificateWatch) Sync(ctx context.Context) *apitypes.CertificatesSync 
 			defer cancel()
 			r := nodehttp.Request{Method: http.MethodPost, Address: addressOfMember(n.Member), Path: apitypes.SyncNodeCertificatePath}
 			_, _, _ = client.Read(checking, r) // older nodes lack the route, but check by themselves every few seconds
-			// Only the port for clients names its CAs, so a handshake without them proves nothing.
+			// A handshake that has ended before the list of CAs does not show whether the node has removed one.
 			if seen := w.presented(ctx, n.GetApiAddress(), n.GetPeerAddress()); len(seen.accepts) > 0 {
 				node.Issuer = seen.Issuer.String()
 				node.Previous = w.previousCAs(seen.accepts)

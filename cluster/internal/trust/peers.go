@@ -27,6 +27,11 @@ type otherNode struct {
 	removed bool
 }
 
+// isDown reports whether a node must not be asked: another one may have taken its address, and would answer for it.
+func (n otherNode) isDown(members Members) bool {
+	return !members.Linked(n.GetNodeId()) && !members.Alive(n.GetNodeId())
+}
+
 func otherNodes(members Members) (nodes []otherNode) {
 	for _, m := range members.Others() {
 		nodes = append(nodes, otherNode{Member: m})

@@ -54,8 +54,7 @@ func (s *Share) syncWith(ctx context.Context, n otherNode) apitypes.NodeAccess {
 	if _, revision := s.policy.Shared(); revision == 0 {
 		return apitypes.NodeAccess{Name: n.GetName(), Removed: n.removed, State: apitypes.AccessNotShared}
 	}
-	// Another node may have taken the address of one that is down, and must not answer for it.
-	if !s.members.Linked(n.GetNodeId()) && !s.members.Alive(n.GetNodeId()) {
+	if n.isDown(s.members) {
 		return result
 	}
 	for {
@@ -111,7 +110,7 @@ func (s *Share) Alerts() (alerts []apitypes.Alert) {
 	if s == nil {
 		return nil
 	}
-	isolated := s.isolated()
+	isolated := sync.OnceValue(s.isolated) // every status asks for alerts, and usually no node is behind
 	s.eachBehind(func(n otherNode, p *peerRules, linked bool) {
 		name := n.GetName()
 		a := apitypes.Alert{
@@ -129,7 +128,7 @@ func (s *Share) Alerts() (alerts []apitypes.Alert) {
 		case linked:
 			a.Message += p.err.Error()
 			a.Fix = "check the log of " + name + "; if it runs 0.6.0 or older, upgrade it, or let the nodes reach each other's client port"
-		case isolated:
+		case isolated():
 			// The others may well be the working cluster, so the operator must not be sent away from them.
 			a.Message = s.self.GetName() + " does not reach most members, so its access rules may differ from theirs"
 			a.Fix = "restore its links; until then, run 'ringmaster access revoke' on both sides"
