@@ -38,8 +38,11 @@ func (d *certsRenewal) nodeCAs(ctx context.Context) ([]apitypes.NodeCAs, error) 
 // issuers is nodeCAs, but also works with a node of an older release, by asking each member.
 func (d *certsRenewal) issuers(ctx context.Context) ([]apitypes.NodeCAs, error) {
 	nodes, err := d.nodeCAs(ctx)
+	if err == nil {
+		return nodes, nil
+	}
 	if !errors.Is(err, errOldNode) {
-		return nodes, exitIfFailed(err)
+		return nil, exit.With(exit.Unreachable, err)
 	}
 	r := nodeapi.Remote{Addrs: d.addrs, CertsDir: d.Path, Timeout: cli.ViewTimeout}
 	c, err := r.NewClient()
@@ -60,13 +63,6 @@ func (d *certsRenewal) issuers(ctx context.Context) ([]apitypes.NodeCAs, error) 
 		nodes = append(nodes, n)
 	}
 	return nodes, nil
-}
-
-func exitIfFailed(err error) error {
-	if err == nil {
-		return nil
-	}
-	return exit.With(exit.Unreachable, err)
 }
 
 // checkNodes returns an error unless all members use certificates of the issuer. Nodes have a
