@@ -18,6 +18,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // profiles returns the handler of Go profiles: 'go tool pprof http://ADDRESS/debug/pprof/profile'. It has the paths and parameters of
@@ -52,7 +53,7 @@ func recording(defaultSeconds string, start func(io.Writer) error, stop func()) 
 			return
 		}
 		defer stop()
-		pause(r.Context(), d)
+		_ = sched.Sleep(r.Context(), d) // a client that is gone ends the recording
 	}
 }
 
@@ -97,7 +98,7 @@ func changeOf(ctx context.Context, p *pprof.Profile, d time.Duration) (*profile.
 	if err != nil {
 		return nil, err
 	}
-	pause(ctx, d)
+	_ = sched.Sleep(ctx, d) // a client that is gone ends the wait
 	after, err := collect(p)
 	if err != nil {
 		return nil, err
@@ -134,10 +135,4 @@ const binaryProfile = "application/octet-stream"
 func setProfileType(w http.ResponseWriter, contentType string) {
 	w.Header().Set("Content-Type", contentType)
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, d)
-	defer cancel()
-	<-ctx.Done()
 }
