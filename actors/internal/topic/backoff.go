@@ -11,7 +11,7 @@ import (
 // If the topic repeated each failing message as soon as it was taken back, thousands of them would circle through their streams
 // without a pause. So such a subscriber backs off: it stays busy, but has no send. The outbox has the record of its failures, and
 // says when to retry. That record is only in memory, so the topic's timer also ends the pauses that have lasted too long.
-// That timer can't replace the record: it reads all subscribers, so it fires only every ten seconds, and operators can't hurry it.
+// That timer can't replace the record: it reads all subscribers, so it fires only every ten seconds, and operators can't end its pause.
 
 // startBackoff takes the rejection that has interrupted a batch.
 func (t *turn) startBackoff(s *messages.TopicSubscriber, why *messages.Rejection) {

@@ -42,7 +42,7 @@ func NewList(env *shared.Env, state *apply.State, reply func(*call.Request, *mes
 	return &List{env: env, state: state, reply: reply}
 }
 
-// Record tracks the failures of one timer, send or task. Discarding, Hurry and Reason accept nil,
+// Record tracks the failures of one timer, send or task. Discarding, EndPause and Reason accept nil,
 // which means that no attempt has failed.
 type Record struct {
 	Work *messages.FailingWork
@@ -90,8 +90,8 @@ func (r *Record) Discarding() bool { return r != nil && r.discard && r.Work.GetA
 // Discard makes the next attempt after a failure end the work without a handler.
 func (r *Record) Discard() { r.discard = true }
 
-// Hurry ends the pause before the next attempt.
-func (r *Record) Hurry() {
+// EndPause ends the pause before the next attempt.
+func (r *Record) EndPause() {
 	if r != nil && r.RetryNow != nil {
 		r.RetryNow()
 	}
@@ -220,8 +220,8 @@ func (l *List) Forget(r *Record) {
 	}
 }
 
-// HurryTimers ends the pauses of an actor's failing timers, so that removed timers leave the list.
-func (l *List) HurryTimers(offset uint32, id actors.ActorID) {
+// EndTimerPauses ends the pauses of an actor's failing timers, so that removed timers leave the list.
+func (l *List) EndTimerPauses(offset uint32, id actors.ActorID) {
 	var ids []string
 	for name, r := range l.byID[offset] {
 		if w := r.Work; w.GetType() == messages.WorkType_WORK_TYPE_TIMER && w.GetKind() == id.Kind && w.GetKey() == id.Key {
@@ -230,7 +230,7 @@ func (l *List) HurryTimers(offset uint32, id actors.ActorID) {
 	}
 	slices.Sort(ids)
 	for _, name := range ids {
-		l.byID[offset][name].Hurry()
+		l.byID[offset][name].EndPause()
 	}
 }
 

@@ -92,7 +92,7 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 			op.result.Pending++
 			r.discard = r.discard || discard
 			r.waiting = append(r.waiting, op)
-			r.Hurry()
+			r.EndPause()
 		}
 	}
 }

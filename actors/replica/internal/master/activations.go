@@ -271,8 +271,8 @@ func (as *activations) dropAll() {
 	as.released.Set(&as.env.Released, 0)
 }
 
-// recall loads the state and the bucket writes of a turn that is committed, but not in the rows yet.
-func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
+// replay loads the state and the bucket writes of a turn that is committed, but not in the rows yet.
+func (as *activations) replay(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {
 		unwritten := &unwrittenRow{

@@ -140,9 +140,9 @@ func TestDeltaOfADamagedRowAffectsOnlyItsActor(t *testing.T) {
 	p.damage(rows.ActorKey(p.partition().Space, p.actorID()))
 	damaged := p.env.Cfg.Store
 	p.env.Cfg.Store = probeStore{p.store, nil, errors.New("the disk fails")}
-	p.want("another error stops the load", p.active.recall(p.partition(), delta, p.state.Applied) != nil, true)
+	p.want("another error stops the load", p.active.replay(p.partition(), delta, p.state.Applied) != nil, true)
 	p.env.Cfg.Store = damaged
-	p.want("error of the load", p.active.recall(p.partition(), delta, p.state.Applied), nil)
+	p.want("error of the load", p.active.replay(p.partition(), delta, p.state.Applied), nil)
 	p.want("replies", p.run(p.query(), p.query().to("other")), "UNAVAILABLE OK")
 }
 

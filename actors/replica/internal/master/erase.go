@@ -119,7 +119,7 @@ func (m *Master) erased(t *messages.Turn, index uint64) {
 	m.failures.Erase(actorOf(t))
 	m.contention.forget(actorOf(t))
 	m.env.Cfg.Crashes.Erase(t.GetKind(), t.GetKey())
-	m.failing.HurryTimers(t.GetOffset(), actorOf(t))
+	m.failing.EndTimerPauses(t.GetOffset(), actorOf(t))
 }
 
 func actorOf(t *messages.Turn) actors.ActorID {

@@ -31,15 +31,15 @@ type gate struct {
 	// width is in steps, of which each transaction takes gateSteps.
 	width int
 	// waiting is sorted by age. It is empty unless the gate is full.
-	inside, waiting []*visitor
+	inside, waiting []*applicant
 	// stay is the mean time inside. interval is the mean time between two entries while others wait.
 	stay, interval meanTime
 	// enteredAt is the steady time of the newest entry.
 	enteredAt int64
 }
 
-// visitor is a transaction at a gate.
-type visitor struct {
+// applicant is a transaction that waits at a gate, or has passed it.
+type applicant struct {
 	ask *messages.EnterGate
 	// requests has the question and its repetitions.
 	requests []*call.Request
@@ -54,7 +54,7 @@ const (
 	gateSteps, conflictSteps = 16, 2
 	// A transaction counts as gone after stayFactor times the mean stay, and at least stayMin. It is stalled, or its node is.
 	stayFactor, stayMin = 4, 500 * time.Millisecond
-	// refusalPause is how long a visitor waits before a refusal, or an eighth of its time if that is less. Callers that retry at
+	// refusalPause is how long a transaction waits before a refusal, or an eighth of its time if that is less. Callers that retry at
 	// once would otherwise take the processor from the transactions, which would cause more refusals.
 	refusalPause = 500 * time.Millisecond
 	// gateKept is how long an unused gate keeps its width.
@@ -74,22 +74,22 @@ func (gs *gates) get(name string) *gate {
 
 func (g *gate) full() bool { return len(g.inside) >= g.width/gateSteps }
 
-func findVisitor(list []*visitor, id uint64) int {
-	return slices.IndexFunc(list, func(v *visitor) bool { return v.ask.GetId() == id })
+func findApplicant(list []*applicant, id uint64) int {
+	return slices.IndexFunc(list, func(v *applicant) bool { return v.ask.GetId() == id })
 }
 
 // enter takes a messages.EnterGate.
 func (gs *gates) enter(req *call.Request) {
 	ask := req.Call.GetQuestion().GetEnterGate()
 	g := gs.get(ask.GetGate())
-	if i := findVisitor(g.waiting, ask.GetId()); i >= 0 {
+	if i := findApplicant(g.waiting, ask.GetId()); i >= 0 {
 		g.waiting[i].requests = append(g.waiting[i].requests, req)
 		return
 	}
-	v := &visitor{ask: ask, requests: []*call.Request{req}, since: gs.env.Cfg.Steady()}
+	v := &applicant{ask: ask, requests: []*call.Request{req}, since: gs.env.Cfg.Steady()}
 	place := sort.Search(len(g.waiting), func(i int) bool { return g.waiting[i].ask.GetBegan() > ask.GetBegan() })
 	switch {
-	case findVisitor(g.inside, ask.GetId()) >= 0: // the first answer was lost
+	case findApplicant(g.inside, ask.GetId()) >= 0: // the first answer was lost
 		gs.answer(query.Encode(&messages.GateEntered{}, 0), req)
 	case !g.full():
 		gs.letIn(g, v, false)
@@ -99,7 +99,7 @@ func (gs *gates) enter(req *call.Request) {
 	}
 }
 
-func (gs *gates) letIn(g *gate, v *visitor, waited bool) {
+func (gs *gates) letIn(g *gate, v *applicant, waited bool) {
 	now := gs.env.Cfg.Steady()
 	if waited {
 		g.interval.add(time.Duration(now - g.enteredAt))
@@ -113,7 +113,7 @@ func (gs *gates) letIn(g *gate, v *visitor, waited bool) {
 func (gs *gates) leave(req *call.Request) {
 	ask := req.Call.GetQuestion().GetLeaveGate()
 	g := gs.get(ask.GetGate())
-	if i := findVisitor(g.inside, ask.GetId()); i >= 0 {
+	if i := findApplicant(g.inside, ask.GetId()); i >= 0 {
 		gs.remove(g, i)
 	}
 	if n := int(ask.GetConflicts()); n > 0 {
@@ -133,7 +133,7 @@ func (gs *gates) remove(g *gate, i int) {
 	g.inside = slices.Delete(g.inside, i, i+1)
 }
 
-// ticked refuses the visitors whose turn would come too late, and forgets those that never left.
+// ticked refuses the applicants whose turn would come too late, and forgets those that never left.
 func (gs *gates) ticked() {
 	gs.all = slices.DeleteFunc(gs.all, func(g *gate) bool {
 		now := gs.env.Cfg.Steady()
@@ -149,7 +149,7 @@ func (gs *gates) ticked() {
 
 func (gs *gates) refuseLate(g *gate, now int64) {
 	var ahead time.Duration
-	g.waiting = slices.DeleteFunc(g.waiting, func(v *visitor) bool {
+	g.waiting = slices.DeleteFunc(g.waiting, func(v *applicant) bool {
 		waited := time.Duration(now - v.since)
 		limit := time.Duration(v.ask.GetWaitMs()) * time.Millisecond
 		if v.accepted {
@@ -167,7 +167,7 @@ func (gs *gates) refuseLate(g *gate, now int64) {
 	})
 }
 
-// dismiss answers all waiting visitors.
+// dismiss answers all waiting applicants.
 func (gs *gates) dismiss(g *gate, reply *messages.Reply) {
 	for _, v := range g.waiting {
 		gs.answer(reply, v.requests...)
@@ -175,7 +175,7 @@ func (gs *gates) dismiss(g *gate, reply *messages.Reply) {
 	g.waiting = nil
 }
 
-// drop sends the waiting visitors to the next master.
+// drop sends the waiting applicants to the next master.
 func (gs *gates) drop() {
 	for _, g := range gs.all {
 		gs.dismiss(g, gs.ledger.notMaster())

@@ -87,7 +87,7 @@ func TestGateWidensBehindAStalledTransaction(t *testing.T) {
 		f.ticks(1)
 		wantStatuses(t, "CONFLICT", next)
 		wantExactly(t, "width", g.width, 2*gateSteps)
-		wantExactly(t, "visitors", len(g.inside)+len(g.waiting), 0)
+		wantExactly(t, "applicants", len(g.inside)+len(g.waiting), 0)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestVisitorsOfAllGatesGoToTheNextMaster(t *testing.T) {
 	f := newLocalFixture(t)
 	f.gates.get("other")
 	calls := []*pending{f.enter(1, 0), f.enter(2, 0), f.enter(2, 0), f.enter(3, 0)}
-	wantExactly(t, "visitors that wait", len(f.gates.get("g").waiting), 2)
+	wantExactly(t, "applicants that wait", len(f.gates.get("g").waiting), 2)
 	f.reset()
 	wantStatuses(t, "0 NOT_MASTER NOT_MASTER NOT_MASTER", calls...)
 }
@@ -142,6 +142,6 @@ func TestLaterEntryDoesNotHideAStalledTransaction(t *testing.T) {
 	f.enter(2, 0)
 	f.now++
 	f.gates.ticked()
-	wantExactly(t, "visitors", len(g.inside), 1)
+	wantExactly(t, "applicants", len(g.inside), 1)
 	wantExactly(t, "the one that stays", g.inside[0].ask.GetId(), 2)
 }

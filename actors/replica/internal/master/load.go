@@ -39,7 +39,7 @@ func (m *Master) load() {
 		m.log.Announce()
 		return
 	}
-	if err := m.recall(); rows.IsDamage(err) {
+	if err := m.replay(); rows.IsDamage(err) {
 		m.awaitRepair()
 		return
 	} else if err != nil {
@@ -55,8 +55,9 @@ func (m *Master) load() {
 	m.log.Announce()
 }
 
-func (m *Master) recall() (err error) {
-	m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.outbox.RecallRemovals(e) })
+// replay reads the pending work from the rows, and then adds the effects of the later committed entries.
+func (m *Master) replay() (err error) {
+	m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.outbox.ReplayRemovals(e) })
 	for _, pt := range m.state.Partitions() {
 		m.tasks.Load(pt)
 		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
@@ -70,11 +71,11 @@ func (m *Master) recall() (err error) {
 		m.clock.Advance(e)
 		for _, t := range e.GetTurns() {
 			if err == nil && m.state.Serves(t.GetOffset()) {
-				err = m.recallTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
+				err = m.replayTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
 			}
 		}
 		if err == nil {
-			err = m.outbox.Recall(e, index)
+			err = m.outbox.Replay(e, index)
 		}
 	})
 	if err != nil {
@@ -83,8 +84,8 @@ func (m *Master) recall() (err error) {
 	return m.transactions.load()
 }
 
-func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64) error {
-	if err := m.active.recall(pt, t, index); err != nil {
+func (m *Master) replayTurn(pt *apply.Partition, t *messages.Turn, index uint64) error {
+	if err := m.active.replay(pt, t, index); err != nil {
 		return err
 	}
 	if t.GetRequest() != nil {
@@ -97,8 +98,8 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 	if apply.Erases(t) {
 		m.sessions.erase(t, index)
 	}
-	if err := m.tasks.Recall(pt, t, index); err != nil {
+	if err := m.tasks.Replay(pt, t, index); err != nil {
 		return err
 	}
-	return m.sets.Recall(pt, t, index)
+	return m.sets.Replay(pt, t, index)
 }

@@ -78,7 +78,7 @@ func (m *Master) speculate() {
 	s.runner.transactions, s.runner.crowds = s.transactions, s.crowds
 	s.asks = newAsks(env, ledger, s.runner)
 	s.verdicts = &verdicts{
-		env: env, failing: s.failing, runner: s.runner, since: env.Tick, actors: map[actors.ActorID]*evidence{},
+		env: env, failing: s.failing, runner: s.runner, since: env.Tick, actors: map[actors.ActorID]*failureHistory{},
 	}
 	s.runner.asks, s.runner.verdicts, s.recorder.verdicts = s.asks, s.verdicts, s.verdicts
 	s.failing.OnFailure = s.verdicts.workFailed

@@ -43,7 +43,7 @@ func (m *Master) passReceipts() {
 	if !m.mode.Allows(shared.ActivityBackground) {
 		return
 	}
-	m.outbox.PassReceipts(func(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
+	m.outbox.Topics().PassReceipts(func(topic string, request *messages.TopicReceipts, done func(*messages.Reply)) {
 		m.runner.enqueueOwn(actors.ActorID{Kind: protocol.TopicKind, Key: topic}, protocol.TopicReceipts, request, done)
 	})
 }

@@ -52,8 +52,8 @@ func TestFailingSubscribersBackOff(t *testing.T) {
 			r.cured = true
 			tc.resume(r)
 			r.advance(2 * time.Second)
-			if r.done["fail"] != count+1 || r.done["next"] != 20*(count+1) || r.env.KeptFailures.Load() != 0 {
-				t.Errorf("after the cure, these ran: %v; failures take %d bytes", r.done, r.env.KeptFailures.Load())
+			if r.done["fail"] != count+1 || r.done["next"] != 20*(count+1) || r.env.Redeliveries.Load() != 0 {
+				t.Errorf("after the cure, these ran: %v; failures take %d bytes", r.done, r.env.Redeliveries.Load())
 			}
 		})
 	}

@@ -369,7 +369,7 @@ func (ts *transactions) load() error {
 		}
 		p := ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn)
 		p.loaded, p.hurried = true, true // the row does not say whether something older waits
-		if err := ts.runner.tasks.RecallPrepared(t.pt, t.req); err != nil {
+		if err := ts.runner.tasks.ReplayPrepared(t.pt, t.req); err != nil {
 			return err
 		}
 		ts.weigh(p, preparedBytes(p.row))

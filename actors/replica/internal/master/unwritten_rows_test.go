@@ -7,7 +7,7 @@ import (
 func TestRowIsUnwrittenUntilAWriteIncludesItsEntry(t *testing.T) {
 	p := newProbe(t)
 	var u unwrittenRows
-	for _, key := range []string{"recalled", "recalled", "proposed", "open"} {
+	for _, key := range []string{"replayed", "replayed", "proposed", "open"} {
 		row := &unwrittenRow{state: []byte("ab"), index: 5}
 		row.batch = map[string]*batch{"proposed": {index: 6}, "open": {}}[key]
 		u.put(counterNamed(key), row)

@@ -20,19 +20,19 @@ import (
 )
 
 // verdicts decides which actors are failing, for their watchers. A failed turn commits nothing, so each verdict is a turn of
-// its own: protocol.FailingMethod. The evidence is only in memory. The actor stores what its watchers know, so no master
+// its own: protocol.FailingMethod. The failures are only in memory. The actor stores what its watchers know, so no master
 // repeats a notice.
 type verdicts struct {
 	env     *shared.Env
 	failing *failing.List
 	runner  *runner
-	// since is the tick from which this master has collected evidence.
+	// since is the tick from which this master has seen all failures.
 	since  uint64
-	actors map[actors.ActorID]*evidence
+	actors map[actors.ActorID]*failureHistory
 }
 
-// evidence has the recent failures of an actor.
-type evidence struct {
+// failureHistory has the recent failures of an actor.
+type failureHistory struct {
 	pt    *apply.Partition
 	count int
 	last  uint64 // tick
@@ -48,7 +48,7 @@ type evidence struct {
 }
 
 const (
-	// unwatchedMax limits the actors whose evidence is kept although they have no watcher yet.
+	// unwatchedMax limits the actors whose failures are kept although they have no watcher yet.
 	unwatchedMax = 1024
 	// verdictTicks is the interval of verdicts.
 	verdictTicks = 4
@@ -56,15 +56,15 @@ const (
 	verdictsMax = 256
 )
 
-// add counts a failure. It returns nil if the actor's evidence is not kept. Held work has already failed repeatedly.
-func (vs *verdicts) add(id actors.ActorID, cause string, held bool) *evidence {
+// add counts a failure. It returns nil if the actor's failures are not kept. Held work has already failed repeatedly.
+func (vs *verdicts) add(id actors.ActorID, cause string, held bool) *failureHistory {
 	e := vs.actors[id]
 	if e == nil {
 		pt := vs.runner.active.state.PartitionAt(vs.env.Cfg.PartitionOf(id.Kind, id.Key))
 		if pt == nil || (len(vs.actors) >= unwatchedMax && !vs.isWatched(pt, id)) {
 			return nil
 		}
-		e = &evidence{pt: pt, first: vs.env.Tick, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
+		e = &failureHistory{pt: pt, first: vs.env.Tick, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
 		vs.actors[id] = e
 	}
 	e.count++
@@ -117,7 +117,7 @@ func (vs *verdicts) workFailed(r *failing.Record) {
 }
 
 // failedWithin reports whether an actor has failed recently, or has work that still fails.
-func (vs *verdicts) failedWithin(e *evidence, d time.Duration) bool {
+func (vs *verdicts) failedWithin(e *failureHistory, d time.Duration) bool {
 	maps.DeleteFunc(e.work, func(r *failing.Record, _ bool) bool { return !vs.failing.Has(r) })
 	return vs.within(e.last, d) || vs.env.Tick < e.pausedUntil || len(e.work)+len(e.sends) > 0
 }
@@ -135,7 +135,7 @@ func (vs *verdicts) sendEnded(t *turn) {
 }
 
 // notePause keeps a subscriber failing while it backs off in its topic. The repetition of its message is a batch of its own.
-func (vs *verdicts) notePause(e *evidence, t *turn) {
+func (vs *verdicts) notePause(e *failureHistory, t *turn) {
 	if h := t.topicHeader(); t.Delivery.GetGiveUp() == protocol.TakenBackForPause {
 		tick := vs.env.Cfg.Limits.Tick
 		pause := min(vs.env.Tick-e.first, uint64(protocol.SubscriberPauseMax/tick))
@@ -165,7 +165,7 @@ func (vs *verdicts) ticked() {
 	}
 }
 
-func (vs *verdicts) report(id actors.ActorID, e *evidence) {
+func (vs *verdicts) report(id actors.ActorID, e *failureHistory) {
 	e.reported = true
 	if vs.env.Cfg.Behaviors[id.Kind] == nil || !vs.isWatched(e.pt, id) {
 		return
@@ -180,7 +180,7 @@ func (vs *verdicts) report(id actors.ActorID, e *evidence) {
 
 // review returns the request for the timer of an actor that is known as failing. notice is the timer's own.
 func (vs *verdicts) review(id actors.ActorID, notice []byte) []byte {
-	// A new master lacks the evidence of the previous one, so it waits for a whole period.
+	// A new master has not seen the failures under the previous one, so it waits for a whole period.
 	if e := vs.actors[id]; vs.within(vs.since, protocol.RecoveredAfter) || (e != nil && vs.failedWithin(e, protocol.RecoveredAfter)) {
 		return notice
 	}

@@ -31,21 +31,21 @@ const (
 
 // Pump delivers the sends that are ready, as far as the node's throttle allows.
 func (o *Outbox) Pump() {
-	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled)+len(o.starved) == 0 {
+	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled)+len(o.loanQueue) == 0 {
 		return
 	}
 	o.pumpReady()
 	if o.lend() {
 		o.pumpReady()
 	}
-	o.prepaid = 0
+	o.unthrottled = 0
 }
 
 func (o *Outbox) pumpReady() {
 	for _, p := range sortedStreams(o.ready) {
 		if st := o.streams[p]; st != nil && !st.throttled {
-			// A stream must not take the slots that others already wait for. Prepaid sends take none.
-			st.throttled = (len(o.throttled) > 0 && o.prepaid == 0) || !o.pump(st)
+			// A stream must not take the slots that others already wait for. Unthrottled sends take none.
+			st.throttled = (len(o.throttled) > 0 && o.unthrottled == 0) || !o.pump(st)
 			if st.throttled {
 				o.throttled = append(o.throttled, st)
 			}
@@ -105,8 +105,8 @@ func (o *Outbox) pump(st *stream) bool {
 
 // takeSlot reports whether the throttle lets an attempt start.
 func (o *Outbox) takeSlot(s *outgoingSend) (shared.Slot, bool) {
-	if o.prepaid > 0 {
-		o.prepaid--
+	if o.unthrottled > 0 {
+		o.unthrottled--
 		return shared.Slot{}, true
 	}
 	return o.quota.TakeMany(1 + s.bytes/bytesPerSlot)
@@ -157,11 +157,11 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
 	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
-	o.checkKeptFailures()
+	o.topics.checkRedeliveries(len(o.throttled) > 0, o.delays)
 	o.checkErasures()
 	for p, st := range o.streams {
-		// Pump finds the throttled and the starved streams in their own lists.
-		mayLoad := st.tail != nil && !st.starved && st.paused <= o.env.Tick
+		// Pump finds the streams that wait for the throttle or a loan in their own queues.
+		mayLoad := st.tail != nil && !st.awaitsLoan && st.paused <= o.env.Tick
 		if !st.throttled && (len(st.sends) > 0 || mayLoad) {
 			o.ready[p] = true
 		}
@@ -181,7 +181,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		return
 	}
 	attempt.correlationID = send.GetCorrelationId()
-	attempt.resumeFailure()
+	o.resumeFailure(attempt)
 	if s.onDisk {
 		attempt.reread = s.bytes
 		o.reread += s.bytes
@@ -265,9 +265,7 @@ func (a *Attempt) Deliver() {
 	o.quota.Release(a.slot)
 	o.reread -= a.reread
 	if a.needsReceipt() {
-		topic := a.send.send.GetFromKey()
-		o.receipts[topic] = append(o.receipts[topic], a)
-		o.env.Wake()
+		o.topics.addReceipt(a)
 		return
 	}
 	a.end()
@@ -278,7 +276,7 @@ func (a *Attempt) end() {
 	if a.isDiscardedLag() {
 		o.failureOf(a.stream, a.send).Discard()
 	}
-	a.keepFailure()
+	o.topics.awaitRedelivery(a)
 	o.attemptEnded(a.stream, a.send, a.reply)
 	o.settleLoan(a.stream, o.nextAttemptAt(a.stream, a.send))
 }

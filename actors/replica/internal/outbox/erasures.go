@@ -108,8 +108,8 @@ func removalsOf(id streamID, e *messages.ErasedSend, sends []*outgoingSend) (rep
 	return append(reports, report(e.GetSequence()+1, e.GetSequence()))
 }
 
-// RecallRemovals takes each entry that is committed and not in the rows, before Load.
-func (o *Outbox) RecallRemovals(e *messages.Entry) {
+// ReplayRemovals takes each entry that is committed and not in the rows, before Load.
+func (o *Outbox) ReplayRemovals(e *messages.Entry) {
 	for _, d := range e.GetDelivered() {
 		for n := d.GetFrom(); d.OnlySender != nil && n <= d.GetSequence(); n++ {
 			o.removed[sendID{streamID{d.GetOffset(), d.GetPartition()}, n}] = true

@@ -40,7 +40,7 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 	if s.followsBackoff && !f.Discarding() {
 		pause = max(pause, s.shortestBackoff())
 	}
-	// This was the extra attempt of hurryBlocker, and others still wait.
+	// This was the extra attempt of retryBlocker, and others still wait.
 	if s.blocks && !s.takenBack {
 		o.env.Reached("a topic took back a failing message")
 		s.takenBack, pause = true, 0

@@ -87,7 +87,7 @@ func (f *fixture) must(err error) {
 
 func (f *fixture) load() {
 	f.Outbox = New(f.env, f.state, failing.NewList(f.env, f.state, f.answerOperator))
-	f.state.EachWaiting(func(e *messages.Entry, _ uint64) { f.RecallRemovals(e) })
+	f.state.EachWaiting(func(e *messages.Entry, _ uint64) { f.ReplayRemovals(e) })
 	report := func(err error) {
 		if err != nil {
 			f.event("cannot load")
@@ -96,7 +96,7 @@ func (f *fixture) load() {
 	for _, pt := range f.state.Partitions() {
 		report(f.Load(pt))
 	}
-	f.state.EachWaiting(func(e *messages.Entry, index uint64) { report(f.Recall(e, index)) })
+	f.state.EachWaiting(func(e *messages.Entry, index uint64) { report(f.Replay(e, index)) })
 	f.env.Wake()
 }
 
@@ -112,7 +112,7 @@ func (f *fixture) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *shared.Wakeup:
 		f.env.Woken = false
-		f.PassReceipts(f.startTopicTurn)
+		f.topics.PassReceipts(f.startTopicTurn)
 		f.Pump()
 	case interface{ Deliver() }:
 		m.Deliver()
@@ -307,17 +307,17 @@ func (f *fixture) checkInvariants() {
 		f.require(st.bytes == bytes && st.rejected == rejected, "a stream counts its bytes")
 		f.require(len(st.sends) == 0 || st.done < st.sends[0].send.GetSequence(), "the low-water mark passes no open send")
 		f.require(len(st.exempt) == 0 || slices.Contains(st.sends, st.exempt[0]), "exempt sends are in memory")
-		f.require(listedOnceIf(st.throttled, f.throttled, st) && listedOnceIf(st.starved, f.starved, st), "the queues match the flags")
+		f.require(listedOnceIf(st.throttled, f.throttled, st) && listedOnceIf(st.awaitsLoan, f.loanQueue, st), "the queues match the flags")
 	}
 	f.require(f.count == count && f.loaded == loaded && f.loans == loans, "the outbox counts its sends and streams")
 	f.require(maps.Equal(f.waiting, waiting) && maps.Equal(f.inFlightTo, inFlightTo), "the outbox counts by actor")
 	f.require(maps.Equal(f.last, last), "last has the newest send of each pair")
-	f.require(len(f.keptQueue) == len(f.keptFailures), "each kept failure has a check")
+	f.require(len(f.topics.checks) == len(f.topics.redeliveries), "each redelivery has a check")
 	for _, s := range f.unstored {
 		f.require(s.index > f.state.Stored, "an unstored send has no row")
 	}
-	for _, k := range f.keptFailures {
-		f.require(f.keptQueue[k.index] == k, "a kept failure knows its place")
+	for _, k := range f.topics.redeliveries {
+		f.require(f.topics.checks[k.index] == k, "a redelivery knows its place")
 	}
 	for range f.QueuedBefore(f.env.Tick) {
 		break // an iterator that continues would panic
@@ -356,6 +356,6 @@ func (f *fixture) drain() {
 	f.require(len(f.events)+len(f.streams) == 0, "no failure, stream or row is left")
 	f.require(len(f.unstored)+len(f.ready) == 0 && f.reread == 0, "no work is left")
 	f.set("others", 0)
-	f.set("kept", 0)
-	f.require(f.env.Sends.Load() == len(f.numbers)*numbersBytes && f.env.KeptFailures.Load() == 0, "only the numbers take memory")
+	f.set("redeliveries", 0)
+	f.require(f.env.Sends.Load() == len(f.numbers)*numbersBytes && f.env.Redeliveries.Load() == 0, "only the numbers take memory")
 }

@@ -14,18 +14,18 @@ import (
 func (o *Outbox) awaitLoan(st *stream) {
 	if st.borrows { // the row of its first send is damaged
 		o.settleLoan(st, 0)
-	} else if st.tail != nil && !st.starved {
-		st.starved = true
-		o.starved = append(o.starved, st)
+	} else if st.tail != nil && !st.awaitsLoan {
+		st.awaitsLoan = true
+		o.loanQueue = append(o.loanQueue, st)
 	}
 }
 
 // lend gives the free loans to the streams that have waited longest, and reports whether any got one.
 func (o *Outbox) lend() (lent bool) {
-	for len(o.starved) > 0 && o.loans < o.spareStreams() {
-		st := o.starved[0]
-		o.starved[0], o.starved = nil, o.starved[1:]
-		st.starved = false
+	for len(o.loanQueue) > 0 && o.loans < o.spareStreams() {
+		st := o.loanQueue[0]
+		o.loanQueue[0], o.loanQueue = nil, o.loanQueue[1:]
+		st.awaitsLoan = false
 		if len(st.sends) == 0 && st.tail != nil {
 			o.borrow(st)
 			o.ready[st.id], lent = true, true

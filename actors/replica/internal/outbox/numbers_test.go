@@ -28,7 +28,7 @@ func newMaster(level uint32, base *messages.AppliedRow, undelivered ...uint64) *
 	o := New(env, state, failing.NewList(env, state, nil))
 	for _, n := range undelivered {
 		turn := &messages.Turn{Sends: []*messages.Send{{Partition: receiver, Sequence: n}}}
-		o.Recall(&messages.Entry{Turns: []*messages.Turn{turn}}, 1)
+		o.Replay(&messages.Entry{Turns: []*messages.Turn{turn}}, 1)
 	}
 	return o
 }
@@ -76,7 +76,7 @@ func TestStreamsOfOneMasterStartAtTheSameTime(t *testing.T) {
 
 func TestRecallIgnoresPartitionsThatASplitHasMoved(t *testing.T) {
 	o := newMaster(ring.Level5, &messages.AppliedRow{})
-	err := o.Recall(&messages.Entry{
+	err := o.Replay(&messages.Entry{
 		Turns:     []*messages.Turn{{Offset: 1, Sends: []*messages.Send{{Partition: receiver, Sequence: 2}}}},
 		Delivered: []*messages.Delivered{{Offset: 1, Partition: receiver, From: 1, Sequence: 1}},
 	}, 1)
@@ -114,7 +114,7 @@ func TestNoGapBetweenStoredSendsBelowLevel5(t *testing.T) {
 func TestRecallTakesAllOfAnEntryThatConcernsIt(t *testing.T) {
 	o := newMaster(ring.Level4, &messages.AppliedRow{})
 	sends := []*messages.Send{{Partition: receiver, Sequence: 1}, {Partition: receiver, Sequence: 2}}
-	err := o.Recall(&messages.Entry{
+	err := o.Replay(&messages.Entry{
 		Turns:     []*messages.Turn{{Offset: 1}, {Sends: sends}},
 		Delivered: []*messages.Delivered{{Offset: 1}, {Partition: receiver, From: 1, Sequence: 1}},
 	}, 1)
@@ -136,10 +136,10 @@ func TestTagOfASenderIsThatOfItsActor(t *testing.T) {
 
 func TestTopicsGetRetriesAndReceiptsInOnePass(t *testing.T) {
 	o := newMaster(ring.Level6, &messages.AppliedRow{})
-	o.retriesOf("news").RetryAll = true
-	o.receipts["sports"] = []*Attempt{{send: &outgoingSend{}}}
+	o.topics.retriesOf("news").RetryAll = true
+	o.topics.receipts["sports"] = []*Attempt{{send: &outgoingSend{}}}
 	var got []string
-	o.PassReceipts(func(topic string, _ *messages.TopicReceipts, _ func(*messages.Reply)) { got = append(got, topic) })
+	o.topics.PassReceipts(func(topic string, _ *messages.TopicReceipts, _ func(*messages.Reply)) { got = append(got, topic) })
 	if !slices.Equal(got, []string{"news", "sports"}) {
 		t.Errorf("got turns of %v", got)
 	}

@@ -65,7 +65,7 @@ import (
 //	count == sum of st.undelivered >= sum of waiting
 //	st.done > st.reported implies delivered[st.id]
 //	st.throttled == (st is in throttled)
-//	st.starved == (st is in starved)
+//	st.awaitsLoan == (st is in loanQueue)
 type Outbox struct {
 	env     *shared.Env
 	state   *apply.State
@@ -94,13 +94,13 @@ type Outbox struct {
 	// throttled are the streams that wait for the quota, in order.
 	throttled []*stream
 	quota     *shared.Quota
-	// loaded counts the streams with sends in memory, and loans those that have borrowed it. starved are the
+	// loaded counts the streams with sends in memory, and loans those that have borrowed it. loanQueue has the
 	// streams that wait for a loan, in order.
 	loaded, loans int
-	starved       []*stream
-	// prepaid counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
+	loanQueue     []*stream
+	// unthrottled counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
 	// their calls, and would pile up if they had to yield to further calls.
-	prepaid int
+	unthrottled int
 	// local has the uncommitted local sends in the order of the log. StartLocal has tried the first localTried.
 	local      []localSend
 	localTried int
@@ -110,16 +110,7 @@ type Outbox struct {
 	// size of the payloads in flight that were read from rows.
 	unstored []*outgoingSend
 	reread   int
-	// receipts has the attempts that their topics don't know of yet, by topic.
-	receipts map[string][]*Attempt
-	// keptFailures is keyed by a topic and its subscriber.
-	keptFailures map[pair]*keptFailure
-	keptQueue    keptQueue
-	keptUsage    shared.Usage
-	// retries has the ends of pauses that their topics don't know of yet, by topic.
-	retries map[string]*messages.TopicReceipts
-	// loadedAt is the tick of Load.
-	loadedAt uint64
+	topics   Topics
 	// removals are the reports of erased actors' sends for the next entry. removed has the sends of earlier masters' reports,
 	// whose rows may still exist.
 	removals []*messages.Delivered
@@ -134,8 +125,8 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 		env: env, state: state, failing: failures,
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
-		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(), receipts: map[string][]*Attempt{},
-		keptFailures: map[pair]*keptFailure{}, retries: map[string]*messages.TopicReceipts{}, removed: map[sendID]bool{},
+		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
+		removed: map[sendID]bool{}, topics: newTopics(env, failures),
 	}
 }
 
@@ -143,12 +134,12 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 func (o *Outbox) Close() {
 	o.closed = true
 	o.usage.Set(&o.env.Sends, 0)
-	o.keptUsage.Set(&o.env.KeptFailures, 0)
+	o.topics.close()
 }
 
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
-	o.loadedAt = o.env.Tick
+	o.topics.loadedAt = o.env.Tick
 	for _, d := range pt.Base.GetLastSends() {
 		o.numbersOf(streamID{pt.Offset, d.GetPartition()}).newest = d.GetSequence()
 	}
@@ -163,8 +154,8 @@ func (o *Outbox) Load(pt *apply.Partition) error {
 	})
 }
 
-// Recall adds the effects of an entry that is committed and not in the rows.
-func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
+// Replay adds the effects of an entry that is committed and not in the rows.
+func (o *Outbox) Replay(e *messages.Entry, index uint64) error {
 	for _, t := range e.GetTurns() {
 		if !o.state.Serves(t.GetOffset()) {
 			continue
@@ -226,7 +217,7 @@ func (o *Outbox) Committed(t *messages.Turn, index uint64) {
 		if a := o.takeLocal(s); a != nil {
 			o.adopt(o.streams[streamID{t.GetOffset(), s.GetPartition()}], a)
 		} else if t.GetCause() == nil {
-			o.prepaid++
+			o.unthrottled++
 		}
 	}
 }
@@ -277,7 +268,7 @@ func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend 
 	out.weight = weightOf(s)
 	o.charge(st, out.weight)
 	switch {
-	case out.bytes <= payloadKept:
+	case out.bytes <= smallPayload:
 	case index == inStore:
 		out.dropPayloads()
 	default:
@@ -285,6 +276,9 @@ func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend 
 	}
 	return out
 }
+
+// Topics returns what the outbox has to tell topics.
+func (o *Outbox) Topics() *Topics { return &o.topics }
 
 // Waiting is the number of an actor's undelivered sends.
 func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
@@ -306,7 +300,7 @@ func (o *Outbox) Idle() bool {
 			return false
 		}
 	}
-	return len(o.delivered)+len(o.keptFailures) == 0
+	return len(o.delivered) == 0 && o.topics.idle()
 }
 
 // Count is the number of undelivered sends.

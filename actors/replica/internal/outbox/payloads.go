@@ -11,9 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// payloadKept is the size up to which a waiting send keeps its payloads in memory. Such payloads cost less
+// smallPayload is the size up to which a waiting send keeps its payloads in memory. Such payloads cost less
 // than the rest of the send.
-const payloadKept = 256
+const smallPayload = 256
 
 // payloadBytes is the size of a send's payload and of its compensation's payload.
 func payloadBytes(s *messages.Send) int {

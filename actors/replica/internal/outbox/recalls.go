@@ -5,7 +5,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The message of a slow subscriber stops its stream like a failing one; see topics.go. But its attempt does not end, or the
+// The message of a slow subscriber stops its stream like a failing one; see take_back.go. But its attempt does not end, or the
 // subscriber refuses attempts for a while. So the outbox recalls the message: it repeats the send at once, and gives it up. Unless the
 // subscriber has handled it by then, the send ends with protocol.TakenBack. master/recalls.go has the receiver's side.
 

@@ -24,39 +24,46 @@ func (a *Attempt) needsReceipt() bool {
 	return h.Alone()
 }
 
+// addReceipt keeps a successful attempt open until its topic has the receipt.
+func (ts *Topics) addReceipt(a *Attempt) {
+	topic := a.send.send.GetFromKey()
+	ts.receipts[topic] = append(ts.receipts[topic], a)
+	ts.env.Wake()
+}
+
 // PassReceipts gives each topic its new receipts and retries. run starts a turn of a topic, and later calls done with its reply.
-func (o *Outbox) PassReceipts(run func(topic string, request *messages.TopicReceipts, done func(*messages.Reply))) {
-	if len(o.receipts)+len(o.retries) == 0 {
+func (ts *Topics) PassReceipts(run func(topic string, request *messages.TopicReceipts, done func(*messages.Reply))) {
+	if len(ts.receipts)+len(ts.retries) == 0 {
 		return
 	}
-	for _, topic := range slices.Sorted(maps.Keys(o.retries)) {
-		run(topic, o.retries[topic], func(*messages.Reply) {}) // checkKeptFailures repeats them
+	for _, topic := range slices.Sorted(maps.Keys(ts.retries)) {
+		run(topic, ts.retries[topic], func(*messages.Reply) {}) // checkRedeliveries repeats them
 	}
-	clear(o.retries)
-	for _, topic := range slices.Sorted(maps.Keys(o.receipts)) {
-		for attempts := range slices.Chunk(o.receipts[topic], receiptsMax) {
+	clear(ts.retries)
+	for _, topic := range slices.Sorted(maps.Keys(ts.receipts)) {
+		for attempts := range slices.Chunk(ts.receipts[topic], receiptsMax) {
 			request := &messages.TopicReceipts{}
 			for _, a := range attempts {
 				to := a.send.pair().to
 				receipt := &messages.TopicReceipts_Receipt{Kind: to.Kind, Key: to.Key, CorrelationId: a.correlationID}
 				request.Receipts = append(request.Receipts, receipt)
 			}
-			run(topic, request, func(reply *messages.Reply) { o.env.Post(&receiptsEnded{o, attempts, reply}) })
+			run(topic, request, func(reply *messages.Reply) { ts.env.Post(&receiptsEnded{ts, attempts, reply}) })
 		}
 	}
-	clear(o.receipts)
+	clear(ts.receipts)
 }
 
 // receiptsEnded brings the reply of that turn back to the loop.
 type receiptsEnded struct {
-	outbox   *Outbox
+	topics   *Topics
 	attempts []*Attempt
 	reply    *messages.Reply
 }
 
 // Deliver ends the attempts. Unless the topic has their receipts, their sends are repeated.
 func (r *receiptsEnded) Deliver() {
-	if r.outbox.closed {
+	if r.topics.closed {
 		return
 	}
 	for _, a := range r.attempts {

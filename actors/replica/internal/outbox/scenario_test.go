@@ -31,7 +31,7 @@ var rewrite = flag.Bool("rewrite", false, "write the actual events into the scen
 // The group has the partitions 1 and 2. The actor x@3 is in partition 3, and x in partition 1. Topics begin with "news". The event
 // "+4 x#2 after 1" is an attempt in the fourth tick of the step: it goes to x, is send 2 of its stream, and names its predecessor.
 //
-//	set NAME=N...           change Limits; the level; the bytes of other groups' sends (others) and failures (kept)
+//	set NAME=N...           change Limits; the level; the bytes of other groups' sends (others) and redeliveries
 //	throttle                leave the outbox eight slots
 //	send FROM TO [SORT]     commit a send; see newSend. With count=N, a * in the names stands for 1 to N
 //	REPLY [SEND]            answer the oldest attempt of a send, or all attempts; see replies
@@ -151,8 +151,8 @@ func (f *fixture) set(name string, n int) {
 		f.table.Level = uint32(n)
 	case "others":
 		f.otherSends.Set(&f.env.Sends, n)
-	case "kept":
-		f.otherFailures.Set(&f.env.KeptFailures, n)
+	case "redeliveries":
+		f.otherFailures.Set(&f.env.Redeliveries, n)
 	default:
 		field := reflect.ValueOf(&f.env.Cfg.Limits).Elem().FieldByName(name)
 		field.Set(reflect.ValueOf(n).Convert(field.Type()))
@@ -269,7 +269,7 @@ func (f *fixture) show(s testkit.Step) {
 		f.CountByPartition(figures)
 		f.event("%d of %d+%d", f.Waiting(id), figures[0].GetSendsWaiting(), figures[1].GetSendsWaiting())
 	case "bytes":
-		f.event("sends %d, kept failures %d", f.env.Sends.Load(), f.env.KeptFailures.Load())
+		f.event("sends %d, redeliveries %d", f.env.Sends.Load(), f.env.Redeliveries.Load())
 	case "memory":
 		f.EachStored(func(s *messages.Send) { f.event("%s%s", nameOf(s), unlessZero(" with %d bytes", payloadBytes(s))) })
 		slices.Sort(f.events)

@@ -58,8 +58,8 @@ type stream struct {
 	lastTried uint64
 	// checkedAt is the tick of the last search for failing messages that are in the way.
 	checkedAt uint64
-	// throttled and starved are set while the stream is in those lists of its outbox. borrows is set while it has a loan.
-	throttled, starved, borrows bool
+	// throttled and awaitsLoan are set while the stream is in those queues of its outbox. borrows is set while it has a loan.
+	throttled, awaitsLoan, borrows bool
 }
 
 // destination is an actor that gets sends from the partition at an offset.
@@ -114,7 +114,7 @@ type outgoingSend struct {
 	earlierFailures int
 	// unknown is set if the receiver's node lacks the kind or the method.
 	unknown bool
-	// blocks is set once a topic's failing message is in the way, and takenBack once it has failed again; see topics.go.
+	// blocks is set once a topic's failing message is in the way, and takenBack once it has failed again; see take_back.go.
 	blocks, takenBack bool
 	// backsOff is set if its subscriber then backs off. pausedUntil is the tick at which the pause after its failure ends.
 	backsOff    bool

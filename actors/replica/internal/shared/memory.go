@@ -52,8 +52,8 @@ type Totals struct {
 	Summaries Total
 	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.
 	Sessions, Sends Total
-	// KeptFailures is the memory of the failures of messages that topics have taken back.
-	KeptFailures Total
+	// Redeliveries is the memory of the failures of messages that topics have taken back.
+	Redeliveries Total
 	// WaitingTasks is the memory of the masters' queued tasks. Prepared is that of the actors that transactions lock.
 	WaitingTasks, Prepared Total
 	// LargeRequests is the size of the large requests that are pending at masters. Asks is the part that their asks have reserved.

@@ -123,7 +123,7 @@ func (f *fixture) elect() {
 	f.Failing = failing.NewList(f.Env, f.State, nil)
 	f.Load(f.pt)
 	f.State.EachWaiting(func(e *messages.Entry, index uint64) {
-		if err := f.Recall(f.pt, e.GetTurns()[0], index); err != nil {
+		if err := f.Replay(f.pt, e.GetTurns()[0], index); err != nil {
 			f.t.Fatal(err)
 		}
 	})

@@ -38,8 +38,8 @@ type load struct {
 	// begun is set after the first page, and awaited once a turn waits. No page starts before the tick pausedUntil.
 	begun, awaited bool
 	pausedUntil    uint64
-	// recalled holds the IDs of the stored tasks that unwritten entries change. Recall has already read their rows.
-	recalled map[uint64]bool
+	// replayed holds the IDs of the stored tasks that unwritten entries change. Replay has already read their rows.
+	replayed map[uint64]bool
 }
 
 // page holds the next rows of a load.
@@ -60,7 +60,7 @@ func (tb *Table) Load(pt *apply.Partition) {
 	tb.open.partitions = append(tb.open.partitions, pt)
 	if last > 0 {
 		tb.loads = append(tb.loads, &load{
-			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, recalled: map[uint64]bool{},
+			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, replayed: map[uint64]bool{},
 		})
 	}
 }
@@ -86,10 +86,10 @@ func (tb *Table) Await(pt *apply.Partition) { tb.loadOf(pt).awaited = true }
 // LoadsLeft is the number of loading partitions.
 func (tb *Table) LoadsLeft() int { return len(tb.loads) }
 
-// Recall applies the task effects of a turn that is committed, but not in the rows yet. index is the index of
-// the turn's entry. Recall fails if the row of a task is damaged.
-func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) error {
-	if err := tb.recallRow(pt, attempt.TaskOf(turn.GetCause()), turn.GetCause().GetWork() != nil); err != nil {
+// Replay applies the task effects of a turn that is committed, but not in the rows yet. index is the index of
+// the turn's entry. Replay fails if the row of a task is damaged.
+func (tb *Table) Replay(pt *apply.Partition, turn *messages.Turn, index uint64) error {
+	if err := tb.replayRow(pt, attempt.TaskOf(turn.GetCause()), turn.GetCause().GetWork() != nil); err != nil {
 		return err
 	}
 	if t := tb.open.inMemory[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
@@ -100,13 +100,13 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 		}
 	}
 	for _, id := range turn.GetStoppedTasks() {
-		if err := tb.recallRow(pt, id, false); err != nil {
+		if err := tb.replayRow(pt, id, false); err != nil {
 			return err
 		}
 		tb.stopCommitted(taskID{pt.Number, id}, index)
 	}
 	for _, id := range turn.GetCanceledTasks() {
-		if err := tb.recallRow(pt, id, true); err != nil {
+		if err := tb.replayRow(pt, id, true); err != nil {
 			return err
 		}
 		if t := tb.open.inMemory[taskID{pt.Number, id}]; t != nil {
@@ -122,28 +122,28 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 	return nil
 }
 
-// RecallPrepared takes the request of a turn that an earlier master has prepared. If it has the result of a task, the task
-// waits for its answer. Call it after Recall; it fails in the same way.
-func (tb *Table) RecallPrepared(pt *apply.Partition, req *call.Request) error {
+// ReplayPrepared takes the request of a turn that an earlier master has prepared. If it has the result of a task, the task
+// waits for its answer. Call it after Replay; it fails in the same way.
+func (tb *Table) ReplayPrepared(pt *apply.Partition, req *call.Request) error {
 	id := req.Call.GetCause().GetWork().GetId()
-	err := tb.recallRow(pt, id, false)
+	err := tb.replayRow(pt, id, false)
 	if t := tb.open.inMemory[taskID{pt.Number, id}]; t != nil {
 		tb.await(t, req)
 	}
 	return err
 }
 
-// recallRow reads the row of a task that an unwritten entry changes or ends, unless the row was read before.
+// replayRow reads the row of a task that an unwritten entry changes or ends, unless the row was read before.
 // No task has the ID 0.
-func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
+func (tb *Table) replayRow(pt *apply.Partition, id uint64, ends bool) error {
 	if id == 0 {
 		return nil
 	}
 	l := tb.loadOf(pt)
-	if l == nil || id > l.last || l.recalled[id] {
+	if l == nil || id > l.last || l.replayed[id] {
 		return nil
 	}
-	l.recalled[id] = true
+	l.replayed[id] = true
 	row, err := tb.read(pt, id)
 	if row != nil {
 		tb.wake(tb.open.add(pt, row))
@@ -154,7 +154,7 @@ func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
 	return err
 }
 
-// Start takes over the attempts of the recalled tasks, and reads the first stored tasks. The remaining tasks
+// Start takes over the attempts of the replayed tasks, and reads the first stored tasks. The remaining tasks
 // are read in the background, so that a large backlog does not block the loop.
 func (tb *Table) Start() {
 	for _, t := range tb.ready {
@@ -290,7 +290,7 @@ func (tb *Table) takePage(p *page) {
 	}
 	for _, row := range p.rows {
 		switch {
-		case l.recalled[row.GetId()]:
+		case l.replayed[row.GetId()]:
 		case row.GetState().GetNode() != "" || row.GetStopped() || tb.forgetsFailures(row):
 			t := tb.open.add(l.pt, row)
 			tb.wake(t)

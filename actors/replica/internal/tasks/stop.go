@@ -63,7 +63,7 @@ func (tb *Table) stopCommitted(id taskID, index uint64) {
 	case t.running:
 		tb.poll(t)
 	case t.failure != nil: // the task may wait for another program
-		t.failure.Hurry()
+		t.failure.EndPause()
 	}
 	tb.wake(t)
 }

@@ -132,7 +132,7 @@ func compareTasks(a, b *task) int {
 	return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
 }
 
-// New returns an empty table. A master calls Load, Recall and Start before it runs turns.
+// New returns an empty table. A master calls Load, Replay and Start before it runs turns.
 func New(cfg Config) *Table {
 	tb := &Table{Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}}
 	tb.open = newOpenTasks(&tb.Config)

@@ -98,7 +98,7 @@ func TestPreparedResultKeepsItsTaskFromRunning(t *testing.T) {
 	f.Table = New(f.Config)
 	f.Load(f.pt)
 	req := &call.Request{Call: &messages.Call{Cause: &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: 1}}}}}
-	f.expect("error", "<nil>", f.RecallPrepared(f.pt, req))
+	f.expect("error", "<nil>", f.ReplayPrepared(f.pt, req))
 	f.Start()
 	f.expect("while it is prepared", "[],[a:waiting]", f.pass(2*silenceMax), f.listed(everything))
 	req.Done(&messages.Reply{Code: messages.Code_CODE_OVERLOADED})

@@ -78,7 +78,7 @@ func (q *Queue) Committed(t *messages.Turn) {
 			q.add(Hint{timer.GetDue(), id, c.GetName(), t.GetOffset()})
 		}
 		if d := q.due[Hint{c.GetWasDue(), id, c.GetName(), t.GetOffset()}]; d != nil {
-			d.Failure.Hurry() // it is canceled or replaced
+			d.Failure.EndPause() // it is canceled or replaced
 		}
 	}
 }

@@ -80,8 +80,8 @@ func (s *Sets) All(pt *apply.Partition, id actors.ActorID) ([]*messages.TimerCha
 	return list, err
 }
 
-// Recall adds the changes of a turn that is committed and not in the rows.
-func (s *Sets) Recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
+// Replay adds the changes of a turn that is committed and not in the rows.
+func (s *Sets) Replay(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	if len(t.GetTimers()) == 0 {
 		return nil
 	}

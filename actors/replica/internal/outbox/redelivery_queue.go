@@ -8,13 +8,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// keptQueue is a heap of kept failures, by their next checks. An operator can make all of them due at once, and a tick must still
+// redeliveryQueue is a heap of redeliveries, by their next checks. An operator can make all of them due at once, and a tick must still
 // be short.
-type keptQueue []*keptFailure
+type redeliveryQueue []*redelivery
 
-func (q keptQueue) Len() int { return len(q) }
+func (q redeliveryQueue) Len() int { return len(q) }
 
-func (q keptQueue) Less(i, j int) bool {
+func (q redeliveryQueue) Less(i, j int) bool {
 	a, b := q[i], q[j]
 	if a.checkAt != b.checkAt {
 		return a.checkAt < b.checkAt
@@ -22,29 +22,29 @@ func (q keptQueue) Less(i, j int) bool {
 	return cmp.Or(rows.CompareActors(a.pair.from, b.pair.from), rows.CompareActors(a.pair.to, b.pair.to)) < 0
 }
 
-func (q keptQueue) Swap(i, j int) {
+func (q redeliveryQueue) Swap(i, j int) {
 	q[i], q[j] = q[j], q[i]
 	q[i].index, q[j].index = i, j
 }
 
 // Push is for package heap.
-func (q *keptQueue) Push(x any) {
-	k, ok := x.(*keptFailure)
+func (q *redeliveryQueue) Push(x any) {
+	r, ok := x.(*redelivery)
 	shared.Invariant(ok, "a heap of failures gets %T", x)
-	k.index = len(*q)
-	*q = append(*q, k)
+	r.index = len(*q)
+	*q = append(*q, r)
 }
 
 // Pop is for package heap.
-func (q *keptQueue) Pop() any {
+func (q *redeliveryQueue) Pop() any {
 	last := len(*q) - 1
-	k := (*q)[last]
+	r := (*q)[last]
 	(*q)[last], *q = nil, (*q)[:last]
-	return k
+	return r
 }
 
 // move changes the tick of a failure's next check.
-func (q *keptQueue) move(k *keptFailure, tick uint64) {
-	k.checkAt = tick
-	heap.Fix(q, k.index)
+func (q *redeliveryQueue) move(r *redelivery, tick uint64) {
+	r.checkAt = tick
+	heap.Fix(q, r.index)
 }
