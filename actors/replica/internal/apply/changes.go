@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -64,7 +66,7 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 	c.next = g.next
 	// The first partition keeps its numbers in the group's own applied row.
 	if pt.Offset > 0 {
-		c.next = cloneApplied(pt.Base)
+		c.next = proto.CloneOf(pt.Base)
 	}
 	return c
 }

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -46,7 +44,7 @@ type groupTotals struct {
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
 	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
-	g.next = proto.CloneOf(base)
+	g.next = cloneApplied(base)
 	g.kinds = map[string]uint64{}
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
@@ -130,7 +128,7 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 		ops = c.finish(ops, arena)
 		c.pt.Base = c.next
 		if offset > 0 {
-			g.next.Others[offset-1] = rows.PutMessage(nil, c.next).Value
+			g.next.Others[offset-1] = c.pt.lastSends.encodeIn(c.next)
 		}
 		c.release()
 		g.parts[offset] = nil

@@ -23,7 +23,7 @@ type Partition struct {
 	Offset uint32
 	// Space is the key space of its rows.
 	Space uint64
-	// Base is the partition's part of the applied row in the store.
+	// Base is the partition's part of the applied row in the store. Read last_sends with LastSend: only the first part has it.
 	Base *messages.AppliedRow
 	// Restore is the progress of a restore as applied; nil: there is none.
 	Restore *messages.RestoreProgress
@@ -33,6 +33,7 @@ type Partition struct {
 	env       *shared.Env
 	unwritten *Unwritten
 	filters   filters
+	lastSends lastSends
 	// changedActors and changedRows count the actors and the other operations in the last write of rows.
 	changedActors, changedRows int
 }
@@ -45,7 +46,10 @@ func newPartitions(env *shared.Env, base *messages.AppliedRow, unwritten *Unwrit
 		number := env.Group.Partition(uint32(offset))
 		all[offset] = &Partition{
 			Number: number, Offset: uint32(offset), Space: rows.Space(base.GetGeneration(), number),
-			Base: part, Restore: proto.CloneOf(part.GetRestore()), env: env, unwritten: unwritten,
+			Base: part, Restore: proto.CloneOf(part.GetRestore()), env: env, unwritten: unwritten, lastSends: lastSendsOf(part),
+		}
+		if offset > 0 {
+			part.LastSends = nil
 		}
 	}
 	return all

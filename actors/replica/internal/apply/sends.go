@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -61,40 +59,11 @@ func (c *changes) finishSends() {
 			c.ops.create(rows.PutMessage(rows.SendKey(c.space, number.to, number.sequence), SendOf(s.from, s.send)))
 		}
 	}
-	c.next.LastSends = mergeNumbers(c.next.GetLastSends(), c.sent)
+	c.pt.lastSends = c.pt.lastSends.with(c.sent)
+	if c.pt.Offset == 0 {
+		c.next.LastSends = c.pt.lastSends.messages()
+	}
 	c.sent, c.newSends = nil, nil
-}
-
-// mergeNumbers returns AppliedRow.last_sends after some sends. Both lists are sorted, and stay unchanged.
-func mergeNumbers(before []*messages.Delivered, sent []sendNumber) []*messages.Delivered {
-	merged := make([]*messages.Delivered, 0, len(before))
-	for i, n := range sent {
-		if i+1 < len(sent) && sent[i+1].to == n.to {
-			continue
-		}
-		for ; len(before) > 0 && before[0].GetPartition() <= n.to; before = before[1:] {
-			if before[0].GetPartition() < n.to {
-				merged = append(merged, before[0])
-			} else {
-				n.sequence = max(n.sequence, before[0].GetSequence())
-			}
-		}
-		merged = append(merged, &messages.Delivered{Partition: n.to, Sequence: n.sequence})
-	}
-	return append(merged, before...)
-}
-
-// cloneApplied copies an applied row. The copy shares last_sends, which can have a message for each partition of the cluster.
-func cloneApplied(row *messages.AppliedRow) *messages.AppliedRow {
-	shallow := &messages.AppliedRow{}
-	for field, value := range row.ProtoReflect().Range {
-		shallow.ProtoReflect().Set(field, value)
-	}
-	shallow.ProtoReflect().SetUnknown(row.ProtoReflect().GetUnknown())
-	shallow.LastSends = nil
-	clone := proto.CloneOf(shallow)
-	clone.LastSends = row.GetLastSends()
-	return clone
 }
 
 // SendOf is a send with its sender, as it is stored.

@@ -46,24 +46,3 @@ func TestSoleAnswersExpire(t *testing.T) {
 		f.check("the sessions", "none,from 1 0=b", f.session("old"), f.session("new"))
 	})
 }
-
-func TestAppliedRowHasTheNewestNumberOfEachStream(t *testing.T) {
-	atAnyPace(t, func(f *fixture) {
-		send := func(to, sequence uint64) *turn {
-			return &turn{Offset: 1, Sends: []*messages.Send{{Partition: to, Sequence: sequence}}}
-		}
-		f.commit(send(9, 1), send(2, 1), send(5, 1))
-		f.flush()
-		before := f.partitions[1].Base
-		f.commit(send(5, 2), send(7, 1), send(5, 3), send(1, 1))
-		f.flush()
-		numbers := func(row *messages.AppliedRow) (list []sendNumber) {
-			for _, d := range row.GetLastSends() {
-				list = append(list, sendNumber{d.GetPartition(), d.GetSequence()})
-			}
-			return list
-		}
-		f.check("the new row", "[{1 1} {2 1} {5 3} {7 1} {9 1}]", numbers(f.partitions[1].Base))
-		f.check("the old row", "[{2 1} {5 1} {9 1}]", numbers(before))
-	})
-}

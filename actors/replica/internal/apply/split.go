@@ -68,7 +68,7 @@ func (s *State) Divide() (created []NewGroup) {
 	})
 	for _, start := range slices.Backward(split.Starts) {
 		offset := s.env.Group.Offset(start)
-		applied := rows.Standalone(whole, s.partitions[offset].Base)
+		applied := s.partitions[offset].Standalone(whole)
 		others := whole.GetOthers()
 		applied.Others, whole.Others, s.partitions = others[offset:], others[:offset-1], s.partitions[:offset]
 		created = append(created, NewGroup{protocol.GroupID(start), applied})

@@ -208,7 +208,7 @@ func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 		bs.env.CloseView(snapshot)
 		return nil
 	}
-	view := rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), bs.env.Cfg.Limits.SnapshotChunkBytes)
+	view := rows.NewView(pt.Number, snapshot, pt.Standalone(applied), bs.env.Cfg.Limits.SnapshotChunkBytes)
 	view.SetUnrepaired(unrepaired(bs.env, pt.Number))
 	return view
 }

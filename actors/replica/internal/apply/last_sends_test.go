@@ -1,0 +1,72 @@
+package apply
+
+import (
+	"bytes"
+	"math"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func sends(offset uint32, to, sequence uint64) *turn {
+	return &turn{Offset: offset, Sends: []*messages.Send{{Partition: to, Sequence: sequence}}}
+}
+
+func TestAppliedRowHasTheNewestNumberOfEachStream(t *testing.T) {
+	for offset := range uint32(2) {
+		atAnyPace(t, func(f *fixture) {
+			f.commit(sends(offset, 9, 1), sends(offset, 2, 1), sends(offset, 5, 1))
+			f.flush()
+			before := f.Base
+			f.Reset(f.Base)
+			f.commit(sends(offset, 5, 2), sends(offset, 7, 1), sends(offset, 5, 3), sends(offset, 1, 1))
+			f.flush()
+			f.commit(&turn{Offset: offset, State: whole("no send")})
+			f.flush()
+			const want = "[{1 1} {2 1} {5 3} {7 1} {9 1}]"
+			pt := f.partitions[offset]
+			f.check("the new row", want, lastSendsOf(must(rows.PartOf(f.Base, int(offset)))))
+			f.check("the old row", "[{2 1} {5 1} {9 1}]", lastSendsOf(must(rows.PartOf(before, int(offset)))))
+			f.check("a row of its own", want, lastSendsOf(pt.Standalone(f.Base)))
+			f.check("known and unknown streams", "3,0,0", pt.LastSend(5), pt.LastSend(6), pt.LastSend(10))
+			f.check("unused memory", "0", cap(pt.lastSends)-len(pt.lastSends))
+		})
+	}
+}
+
+func TestLastSendsAreEncodedAsProtobufDoes(t *testing.T) {
+	list := lastSends{{0, 0}, {1, 1 << 50}, {300, 0}, {math.MaxUint64, math.MaxUint64}}
+	for _, base := range []*messages.AppliedRow{{}, {Turns: 1, Events: 1}} {
+		for name, part := range testkit.SetEachField(base) {
+			part.LastSends = nil
+			whole := proto.CloneOf(part)
+			whole.LastSends = list.messages()
+			if got, want := list.encodeIn(part), encoded(whole); !bytes.Equal(got, want) {
+				t.Errorf("%s: got %x, want %x", name, got, want)
+			}
+		}
+	}
+}
+
+func TestWriteAllocatesNothingForEachStream(t *testing.T) {
+	allocations := func(streams uint64) float64 {
+		f := newFixture(t)
+		for to := range streams {
+			f.commit(sends(0, to, 1), sends(1, to, 1))
+		}
+		f.flush()
+		return testing.AllocsPerRun(10, func() {
+			f.commit(sends(0, 0, f.Applied), sends(1, 0, f.Applied))
+			f.Build(1)
+			f.Written(f.Applied)
+		})
+	}
+	// The pool of spare changes makes the count vary a little.
+	if few, many := allocations(10), allocations(1000); many > few+50 {
+		t.Errorf("a write allocates %v times with 10 streams, and %v times with 1,000", few, many)
+	}
+}
