@@ -42,6 +42,7 @@ var probes = []Probe{
 	{"a long replay was divided", false},
 	{"a majority was asked again", true},
 	{"a majority was asked before it had answered", false},
+	{"a master forgot the numbers of a stream", false},
 	{"a master left a full disk", false},
 	{"a master recovered from a refused proposal", false},
 	{"a master redirected live queries", false},

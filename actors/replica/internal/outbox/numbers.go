@@ -12,15 +12,26 @@ type numbers struct {
 	newest, firstOwn uint64
 }
 
-// numbersOf returns the numbers of a stream, which may be new.
-func (o *Outbox) numbersOf(id streamID) *numbers {
-	n := o.numbers[id]
-	if n == nil {
-		n = &numbers{}
-		o.numbers[id] = n
+// numbersShare divides Limits.SendBytes into the memory from which an outbox forgets the numbers that the rows have.
+const numbersShare = 16
+
+// numbersOf returns the numbers of a stream, which may be new. The caller must store them in Outbox.numbers.
+func (o *Outbox) numbersOf(id streamID) numbers {
+	n, known := o.numbers[id]
+	if !known {
+		n.newest = o.storedNumber(id)
+		o.numbered = append(o.numbered, id)
 		o.usage.Add(&o.env.Sends, numbersBytes)
 	}
 	return n
+}
+
+// storedNumber returns the newest number of a stream in the applied row.
+func (o *Outbox) storedNumber(id streamID) uint64 {
+	if !o.state.Serves(id.from) {
+		return 0
+	}
+	return o.state.Partitions()[id.from].LastSend(id.to)
 }
 
 // Number assigns the sends of a turn to streams.
@@ -29,28 +40,55 @@ func (o *Outbox) Number(from uint32, sends []*messages.Send) {
 		s.Partition = o.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
 		id := streamID{from, s.GetPartition()}
 		n := o.numbersOf(id)
-		if n.firstOwn == 0 {
-			o.startEra(id, n)
+		if n.firstOwn == 0 && !o.env.Planted("numbers-reused") {
+			n.newest = o.startOfEra(id, n.newest)
+			n.firstOwn = n.newest + 1
 		}
 		n.newest++
 		s.Sequence = n.newest
+		o.numbers[id] = n
 	}
+	o.forgetNumbers(2 * len(sends)) // more than the turn can have added
 }
 
-// startEra precedes the first number that this outbox gives a stream. The receiver may remember numbers from entries that
-// this log has lost, and would drop new sends with those numbers.
-func (o *Outbox) startEra(id streamID, n *numbers) {
-	if o.env.Planted("numbers-reused") {
-		return
-	}
+// replayNumber takes a send of an entry that is committed and not in the rows.
+func (o *Outbox) replayNumber(from uint32, s *messages.Send) {
+	id := streamID{from, s.GetPartition()}
+	n := o.numbersOf(id)
+	n.newest = max(n.newest, s.GetSequence())
+	o.numbers[id] = n
+}
+
+// startOfEra returns what precedes the first number that this outbox gives a stream. The receiver may remember numbers
+// from entries that this log has lost, and would drop new sends with those numbers.
+func (o *Outbox) startOfEra(id streamID, newest uint64) uint64 {
 	if o.era == 0 {
 		o.era, _ = o.env.Cfg.ClusterTime()
 	}
 	// Programs below level 5 can't handle a gap between two stored sends.
 	if o.env.Writes(feature.Histories) || (o.state.Base.GetRecoveredIndex() > 0 && o.streams[id] == nil) {
-		n.newest = history.Skip(n.newest, o.era)
+		return history.Skip(newest, o.era)
 	}
-	n.firstOwn = n.newest + 1
+	return newest
+}
+
+// forgetNumbers examines some of the oldest numbers, if all together take too much memory. It forgets those that numbersOf
+// would find again.
+func (o *Outbox) forgetNumbers(count int) {
+	limit := o.env.PerGroup(o.env.Cfg.Limits.SendBytes/numbersShare) / numbersBytes
+	for ; count > 0 && len(o.numbered) > limit; count-- {
+		id := o.numbered[0]
+		o.numbered = o.numbered[1:]
+		n := o.numbers[id]
+		// Undelivered sends need firstOwn. A stream that leads the clock would skip numbers again each time that it returns.
+		if o.streams[id] != nil || n.newest != o.storedNumber(id) || (n.firstOwn != 0 && n.newest != o.startOfEra(id, n.newest)) {
+			o.numbered = append(o.numbered, id)
+			continue
+		}
+		o.env.Reached("a master forgot the numbers of a stream")
+		delete(o.numbers, id)
+		o.usage.Add(&o.env.Sends, -numbersBytes)
+	}
 }
 
 // numberReused reports whether the receiver has dropped a send because another history had used its number. A number
@@ -59,7 +97,7 @@ func (o *Outbox) numberReused(st *stream, s *outgoingSend, reply *messages.Reply
 	if reply.GetCode() != messages.Code_CODE_SESSION_EXPIRED || s.discard {
 		return false
 	}
-	first := o.numbersOf(st.id).firstOwn
+	first := o.numbers[st.id].firstOwn
 	return first != 0 && s.send.GetSequence() >= first
 }
 

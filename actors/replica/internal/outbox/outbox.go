@@ -71,8 +71,10 @@ type Outbox struct {
 	state   *apply.State
 	failing *failing.List
 	closed  bool
-	// numbers has all streams that ever had a send. streams holds only those with sends whose delivery is not logged yet.
-	numbers map[streamID]*numbers
+	// numbers has the streams with recent sends, and numbered lists them, oldest first. The applied row has the others.
+	numbers  map[streamID]numbers
+	numbered []streamID
+	// streams holds the streams with sends whose delivery is not logged yet.
 	streams map[streamID]*stream
 	// era is the time at which this outbox gave its first number.
 	era int64
@@ -124,7 +126,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	return &Outbox{
 		env: env, state: state, failing: failures,
 		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
-		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
+		numbers: map[streamID]numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
 		removed: map[sendID]bool{}, topics: newTopics(env, failures),
 	}
@@ -140,9 +142,6 @@ func (o *Outbox) Close() {
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
 	o.topics.loadedAt = o.env.Tick
-	for _, d := range pt.Base.GetLastSends() {
-		o.numbersOf(streamID{pt.Offset, d.GetPartition()}).newest = d.GetSequence()
-	}
 	from, to := rows.SendSpan(pt.Space)
 	return o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		s := &messages.Send{}
@@ -161,8 +160,7 @@ func (o *Outbox) Replay(e *messages.Entry, index uint64) error {
 			continue
 		}
 		for _, s := range t.GetSends() {
-			n := o.numbersOf(streamID{t.GetOffset(), s.GetPartition()})
-			n.newest = max(n.newest, s.GetSequence())
+			o.replayNumber(t.GetOffset(), s)
 			o.addOfTurn(t, s, index)
 		}
 	}
