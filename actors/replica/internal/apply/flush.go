@@ -216,13 +216,13 @@ func (g *groupChanges) mostlyNew() bool {
 	return g != nil && g.created >= createdActors && 2*g.created > g.actors
 }
 
-// Prepare settles NextIndex for the next write of rows. If that write would change too many stored sessions, Prepare
-// returns some of them instead. The caller then writes only those, and calls Written with the index of Base. No
-// other write of rows may be pending.
+// Prepare settles NextIndex for the next write of rows. If that write would read or change too many stored sessions, Prepare
+// returns the operations on some of them instead, which may be empty but not nil. The caller then writes only those, and calls
+// Written with the index of Base. No other write of rows may be pending.
 func (s *State) Prepare() (ahead []rows.Op) {
 	c := s.foldNext()
 	p := &s.progress
-	ahead = c.passSessions(c.sweeps(), max(s.env.PerGroup(s.env.Cfg.Limits.UnwrittenBytes), 1))
+	ahead = c.passSessions(c.sweeps(), max(s.env.PerGroup(s.env.Cfg.Limits.UnwrittenBytes), 1), s.env.Budget())
 	if ahead != nil {
 		s.env.Reached("sessions were written ahead of their entry")
 		p.until = s.NextIndex()

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -19,6 +20,9 @@ import (
 // These may be millions, so the first ones can be written ahead, in writes that leave the applied row as it is. Writing
 // the last ones later would lose them in a crash or a snapshot. Writing ahead is safe: the entries are committed, and
 // none of them uses these sessions. So whoever continues from the rows reaches the same result.
+//
+// Reading millions would block the loop even if none of them changes. So the pass also stops after a page, and continues
+// when its write is done, which may be empty.
 type sessionPass struct {
 	// offset is that of the partition to continue, and from its next key, or nil.
 	offset int
@@ -42,12 +46,19 @@ func (g *groupChanges) sweeps() bool {
 }
 
 // finishSessions completes the pass within the changes' own write.
-func (g *groupChanges) finishSessions(sweep bool) { g.passSessions(sweep, math.MaxInt) }
+func (g *groupChanges) finishSessions(sweep bool) {
+	g.passSessions(sweep, math.MaxInt, &shared.Budget{Rows: math.MaxInt, Bytes: math.MaxInt})
+}
 
-// passSessions continues the pass. If more than limit bytes of operations are left, it returns about that many, which
-// must be written ahead. Otherwise they join the changes. No entry may be added once the pass has begun.
-func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
-	p, size := &g.sessionPass, 0
+// sessionsAtOnceMin keeps the smallest budgets from needing a write for every few sessions.
+const sessionsAtOnceMin = 64
+
+// passSessions continues the pass, until it has limit bytes of operations, or has spent the budget on reading. If sessions
+// are left then, it returns the operations, which must be written ahead even if there are none. Otherwise they join the
+// changes, and it returns nil. No entry may be added once the pass has begun.
+func (g *groupChanges) passSessions(sweep bool, limit int, budget *shared.Budget) []rows.Op {
+	p, ahead := &g.sessionPass, []rows.Op{}
+	size, read := 0, 0
 	for ; p.offset < len(g.parts); p.offset, p.from = p.offset+1, nil {
 		c := g.parts[p.offset]
 		erases := c != nil && !c.erased.Empty()
@@ -55,13 +66,25 @@ func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 		if discarded || (!sweep && !erases) {
 			continue
 		}
-		err := g.of(uint32(p.offset)).scanSessions(p.from, sweep, func(op rows.Op, replies []rows.Op) error {
-			if size >= limit {
-				p.from = op.Key
+		c = g.of(uint32(p.offset))
+		from, to := rows.SessionSpan(c.space)
+		if p.from != nil {
+			from = p.from
+		}
+		row := &messages.SessionRow{}
+		err := c.scanReadable(from, to, func(key, value []byte) error {
+			if err := proto.Unmarshal(value, row); err != nil {
+				return rows.Corrupt("session", key, err)
+			}
+			ops := c.passSession(key, row, sweep)
+			if (len(ops) > 0 && size >= limit) || (budget.Spent() && read >= sessionsAtOnceMin) {
+				p.from = bytes.Clone(key)
 				return rows.ErrStop
 			}
-			ahead = append(append(ahead, op), replies...)
-			size += sizeOf(op) + sizeOf(replies...)
+			ahead = append(ahead, ops...)
+			size += sizeOf(ops...)
+			budget.Spend(len(value))
+			read++
 			return nil
 		})
 		if errors.Is(err, rows.ErrStop) {
@@ -76,36 +99,25 @@ func (g *groupChanges) passSessions(sweep bool, limit int) (ahead []rows.Op) {
 	return nil
 }
 
-// scanSessions visits the operations on the stored sessions that the entries don't use, each with the deletions of its
-// replies. from may be nil.
-func (c *changes) scanSessions(from []byte, sweep bool, visit func(op rows.Op, replies []rows.Op) error) error {
-	prefix, to := rows.SessionSpan(c.space)
-	if from == nil {
-		from = prefix
-	}
-	row := &messages.SessionRow{}
-	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
-	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
-	return c.scanReadable(from, to, func(key, value []byte) error {
-		client := string(key[len(prefix):])
-		if err := proto.Unmarshal(value, row); err != nil {
-			return rows.Corrupt("session", key, err)
-		}
-		if c.sessions[client] != nil || c.soleAnswers[client] != nil {
-			// A sole answer replaces this row unread. Its master may have swept or erased the row's replies already.
-			if slices.ContainsFunc(row.GetAnswers(), (*messages.Answer).GetReplyApart) {
-				c.noteReplies(sessionOf(client, row))
-			}
-			return nil
-		}
-		if sweep && !IsClusterSession(client) && row.GetTouched() < before {
-			return visit(rows.Op{Kind: rows.Delete, Key: bytes.Clone(key)}, c.removedReplies(client, row, nil))
-		}
-		if slices.ContainsFunc(row.GetAnswers(), isErased) {
-			if s := sessionOf(client, row); s.Erase(&c.erased) {
-				return visit(rows.PutMessage(bytes.Clone(key), s.row()), c.removedReplies(client, row, s))
-			}
+// passSession returns the operation on a stored session, with the deletions of its replies. It returns none if the session stays as
+// it is, or if the entries use it.
+func (c *changes) passSession(key []byte, row *messages.SessionRow, sweep bool) []rows.Op {
+	client := string(rows.RelativeKey(key)[1:])
+	if c.sessions[client] != nil || c.soleAnswers[client] != nil {
+		// A sole answer replaces this row unread. Its master may have swept or erased the row's replies already.
+		if slices.ContainsFunc(row.GetAnswers(), (*messages.Answer).GetReplyApart) {
+			c.noteReplies(sessionOf(client, row))
 		}
 		return nil
-	})
+	}
+	if sweep && !IsClusterSession(client) && row.GetTouched() < sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime()) {
+		return append([]rows.Op{{Kind: rows.Delete, Key: bytes.Clone(key)}}, c.removedReplies(client, row, nil)...)
+	}
+	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
+	if slices.ContainsFunc(row.GetAnswers(), isErased) {
+		if s := sessionOf(client, row); s.Erase(&c.erased) {
+			return append([]rows.Op{rows.PutMessage(bytes.Clone(key), s.row())}, c.removedReplies(client, row, s)...)
+		}
+	}
+	return nil
 }
