@@ -162,11 +162,11 @@ func TestDecisionWaitsForARepairOnlyIfItChangesTheActor(t *testing.T) {
 	}
 }
 
-func TestDecisionWaitsForTasksOnlyIfItChangesThem(t *testing.T) {
+func TestDecisionWaitsForTasksOnlyIfItMayCancelThem(t *testing.T) {
 	for row, want := range map[*messages.PreparedTurn]bool{
 		{Turn: &messages.Turn{}}: true,
 		{Turn: &messages.Turn{}, CanceledTasks: []*messages.TaskLabel{{}}}: false,
-		{Turn: &messages.Turn{Works: []*messages.Work{{}}}}:                false,
+		{Turn: &messages.Turn{Works: []*messages.Work{{}}}}:                true,
 		{Turn: &messages.Turn{Erasure: &messages.Erasure{}}}:               false,
 	} {
 		c := newGuardCell(t, guard.Command)

@@ -60,7 +60,9 @@ var guardOvertakers = map[guard.Guard]func(guardCell) bool{
 	},
 	guard.TaskLoading: func(c guardCell) bool {
 		c.taskLoading()
-		return c.startsBehind(c.earlier(guard.Command))
+		held := c.earlier(guard.Command)
+		held.cancelsTasks, c.turn.cancelsTasks = true, false
+		return c.startsBehind(held)
 	},
 	guard.StateLoading: func(c guardCell) bool {
 		c.env.Cfg.Background = func(func()) {}

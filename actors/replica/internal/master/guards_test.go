@@ -297,6 +297,7 @@ func (c guardCell) taskLoading() bool {
 	c.act.Behavior = counter(actors.Do(actors.NewTask[*counterpb.Count, *counterpb.Count]("counter", "Echo"), echo))
 	c.act.pt.Base.LastWork = 1
 	c.tasks.Load(c.act.pt)
+	c.turn.cancelsTasks = true
 	return c.runner.awaitsTasks(c.act)
 }
 

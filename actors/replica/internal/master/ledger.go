@@ -51,6 +51,8 @@ type turn struct {
 	slow    bool // it ran on a worker
 	// recalled is set once req only stands in for a topic's send that has ended; see recalls.go.
 	recalled bool
+	// cancelsTasks is set once a run of the turn was discarded, because it may cancel a task that is not loaded.
+	cancelsTasks bool
 	// untracedTimers keeps the turn's timers out of its trace.
 	untracedTimers bool
 	// withinAny is the argument of canonicalPayload for the content that the turn stores.

@@ -155,7 +155,7 @@ func (rn *runner) start(a *activation) {
 	run.Make(len(run.requests))
 	for i, t := range run.requests {
 		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
-		run.Turns[i].HasTasks = a.version == 0 && rn.watchFindsTasks(a, t)
+		run.Turns[i].HasTasks = a.version == 0 && a.watchNeedsTasks(t) && rn.tasks.Has(a.pt, a.ID)
 		run.Turns[i].Trace = t.req.Call.GetTrace()
 		rn.contention.endWait(a.ID, t)
 		if i > 0 && rn.env.Planted("caller-of-batch") {
@@ -331,6 +331,10 @@ func (rn *runner) finished(run *turnRun) {
 			failed = append(failed, t)
 			refused = true
 		case !done.Ran || refused:
+			unrun = append(unrun, t)
+		case rn.mayCancelUnloaded(a, done):
+			rn.active.release(a)
+			t.cancelsTasks, refused = true, true
 			unrun = append(unrun, t)
 		case done.Panic != nil:
 			rn.handlePanic(a, t, done.Panic)

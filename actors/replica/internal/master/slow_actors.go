@@ -46,7 +46,8 @@ func (rn *runner) checkSlowActors() {
 func (rn *runner) takeFinished(run *turnRun) {
 	for end := run.Current(); run.taken < end && rn.mode.Allows(shared.ActivityRecord); run.taken++ {
 		done := &run.Turns[run.taken]
-		if (done.Err != nil && done.Delivery != nil) || rn.refuseEffects(run.act, run.requests[run.taken], done) != nil {
+		refused := rn.refuseEffects(run.act, run.requests[run.taken], done) != nil || rn.mayCancelUnloaded(run.act, done)
+		if refused || (done.Err != nil && done.Delivery != nil) {
 			return
 		}
 		rn.env.Reached("a turn was answered while its batch ran")

@@ -2,12 +2,14 @@ package master
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -29,13 +31,21 @@ func (m *Master) advanceTasks() {
 	}
 }
 
-// awaitsTasks reports whether an actor's turns have to wait, because they could cancel tasks that are not loaded yet.
+// mayCancelUnloaded reports whether the effects of a turn may concern a task that is not loaded yet. Only the effects show that,
+// so such a turn runs again after the load. Other turns need not wait, however many tasks are stored.
+func (rn *runner) mayCancelUnloaded(a *activation, done *turns.Turn) bool {
+	e := &done.Effects
+	return (len(e.Canceled)+len(e.Stopped) > 0 || e.Erased) && done.Err == nil && done.Panic == nil && rn.tasks.Loading(a.pt)
+}
+
+// awaitsTasks reports whether an actor's turns have to wait, because one of them needs tasks that are not loaded yet.
 func (rn *runner) awaitsTasks(a *activation) bool {
-	if !rn.tasks.Loading(a.pt) || len(a.Behavior.Works()) == 0 {
+	if !rn.tasks.Loading(a.pt) {
 		return false
 	}
 	if !a.behindTasks {
-		if !a.queueSubjectTo(guard.TaskLoading) {
+		waits := func(t *turn) bool { return (t.cancelsTasks || a.watchNeedsTasks(t)) && t.subjectTo(guard.TaskLoading) }
+		if !slices.ContainsFunc(a.queue, waits) {
 			return false
 		}
 		rn.tasks.Await(a.pt)
@@ -49,9 +59,10 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 	return true
 }
 
-// watchFindsTasks reports whether a turn begins a watch of an actor with open tasks. Such an actor is not gone, even without data.
-func (rn *runner) watchFindsTasks(a *activation, t *turn) bool {
-	return t.Delivery != nil && protocol.BeginsWatch(t.Name()) && len(a.Behavior.Works()) > 0 && rn.tasks.Has(a.pt, a.ID)
+// watchNeedsTasks reports whether a turn begins a watch of an actor that may have open tasks. Such an actor is not gone, even
+// without data.
+func (a *activation) watchNeedsTasks(t *turn) bool {
+	return t.Delivery != nil && protocol.BeginsWatch(t.Name()) && len(a.Behavior.Works()) > 0
 }
 
 // startBehindTasks starts the turns that waited until the tasks of their partitions were loaded.

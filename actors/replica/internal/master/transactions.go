@@ -399,9 +399,8 @@ func (ts *transactions) load() error {
 // are not loaded, or its rows wait for a repair. The prepared state replaces one that no replica can repair.
 func (rn *runner) loadFor(p *preparedTurn) bool {
 	a := p.act
-	e := p.row.GetTurn()
-	changesTasks := len(p.row.GetCanceledTasks())+len(e.GetWorks()) > 0 || e.Erasure != nil
-	if changesTasks && rn.tasks.Loading(a.pt) {
+	cancelsTasks := len(p.row.GetCanceledTasks()) > 0 || p.row.GetTurn().Erasure != nil
+	if cancelsTasks && rn.tasks.Loading(a.pt) {
 		rn.tasks.Await(a.pt)
 		return false
 	}

@@ -35,6 +35,8 @@ type load struct {
 	// from and to are the bounds of the rows that are left, and last is the highest ID among them.
 	from, to []byte
 	last     uint64
+	// since is when the load began, by the wall clock. Its tasks have waited longer than those of later turns.
+	since int64
 	// begun is set after the first page, and awaited once a turn waits. No page starts before the tick pausedUntil.
 	begun, awaited bool
 	pausedUntil    uint64
@@ -60,7 +62,7 @@ func (tb *Table) Load(pt *apply.Partition) {
 	tb.open.partitions = append(tb.open.partitions, pt)
 	if last > 0 {
 		tb.loads = append(tb.loads, &load{
-			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, replayed: map[uint64]bool{},
+			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, since: tb.Env.Cfg.Clock(), replayed: map[uint64]bool{},
 		})
 	}
 }
@@ -283,7 +285,6 @@ func (p *page) Deliver() {
 
 func (tb *Table) takePage(p *page) {
 	l := p.load
-	now := tb.Env.Cfg.Clock()
 	damage, damaged := rows.AsDamage(p.err)
 	if p.err != nil && !damaged {
 		panic(fmt.Errorf("partition %d: load tasks: %w", l.pt.Number, p.err))
@@ -297,7 +298,7 @@ func (tb *Table) takePage(p *page) {
 			tb.adopt(t)
 		default:
 			tb.open.countOpen(l.pt, 1)
-			tb.waiting.lineOf(row).add(entryOf(l.pt, row, now))
+			tb.waiting.lineOf(row).add(entryOf(l.pt, row, l.since))
 		}
 	}
 	l.begun = true
