@@ -68,6 +68,10 @@ type world struct {
 	levels map[string]uint32
 	// failed, if set, receives the names of failed actors.
 	failed func(who string)
+	// configure, if set, changes the configuration of each node that starts.
+	configure func(*Config)
+	// beforeTick, if set, runs before each tick.
+	beforeTick func()
 }
 
 // Here implements fault.Points: there are no crashes.
@@ -122,8 +126,14 @@ func newWorldOf(t testing.TB, n int, partitions uint32, limits replica.Limits) *
 // newWorldAt has nodes whose programs support a feature level.
 func newWorldAt(t testing.TB, level uint32, n int, partitions uint32, limits replica.Limits) *world {
 	t.Helper()
-	seedRaft(t)
-	w := &world{t: t, now: 1e18, nodes: map[string]*member{}, limits: limits, parts: partitions, levels: map[string]uint32{}}
+	return (&world{t: t, limits: limits, parts: partitions}).form(level, n)
+}
+
+// form starts the n nodes of a new cluster.
+func (w *world) form(level uint32, n int) *world {
+	w.t.Helper()
+	seedRaft(w.t)
+	w.now, w.nodes, w.levels = 1e18, map[string]*member{}, map[string]uint32{}
 	for i := range n {
 		id := fmt.Sprintf("N%d", i+1)
 		w.order = append(w.order, id)
@@ -214,7 +224,7 @@ func (w *world) start(id string, n int) {
 	m.disk.identity.Boot++
 	m.disk.boots++
 	disk := m.disk
-	node, err := Start(Config{
+	cfg := Config{
 		System: m.system, Loop: m.loop, Store: m.disk, Identities: m.disk,
 		Self: &messages.Member{
 			NodeId: id, Name: disk.identity.GetName(), Boot: disk.identity.GetBoot(),
@@ -236,7 +246,11 @@ func (w *world) start(id string, n int) {
 				w.failed(e.Who)
 			}
 		}},
-	})
+	}
+	if w.configure != nil {
+		w.configure(&cfg)
+	}
+	node, err := Start(cfg)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -267,6 +281,9 @@ func (w *world) settleOnce() (busy bool) {
 
 func (w *world) ticks(n int) {
 	for range n {
+		if w.beforeTick != nil {
+			w.beforeTick()
+		}
 		w.now += 50e6
 		for _, id := range w.order {
 			if !w.nodes[id].down {
