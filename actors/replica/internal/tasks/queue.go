@@ -33,20 +33,20 @@ func (e *entry) olderThan(o *entry) bool {
 }
 
 const (
-	// blockMax entries make a change of one block about as expensive as a pass over the blocks of a million.
+	// blockMax limits the entries that a change of one block moves and summarizes.
 	blockMax = 256
 	// blockSpare is the most unused capacity that a block gets. Doubling would waste a third of the memory.
 	blockSpare = 16
 )
 
 // queue holds the entries of one task name. The entries are sorted by hash, so that a turn finds the tasks of
-// its actor. Each block has a summary, so that the oldest ready task needs no second index.
+// its actor. Each block has a summary, so that the oldest ready task needs no second index of the entries.
 type queue struct {
 	blocks []block
+	// winners compares the summaries of the blocks; see queue_winners.go.
+	winners []winners
 	// len counts all entries, and ready the entries without a due time.
 	len, ready int
-	// nextDue is a lower bound of all due times.
-	nextDue int64
 }
 
 // block is a part of a queue, and is never empty.
@@ -92,11 +92,9 @@ func (q *queue) add(e entry) {
 	q.len++
 	if e.due == 0 {
 		q.ready++
-	} else {
-		q.nextDue = min(q.nextDue, e.due)
 	}
 	if len(q.blocks) == 0 {
-		q.blocks = append(q.blocks, newBlock([]entry{e}))
+		q.replace(0, 0, newBlock([]entry{e}))
 		return
 	}
 	blockAt, at := q.find(e)
@@ -107,8 +105,9 @@ func (q *queue) add(e entry) {
 	b.entries = slices.Insert(b.entries, at, e)
 	b.include(&e)
 	if all := b.entries; len(all) >= blockMax {
-		q.blocks = slices.Replace(q.blocks, blockAt, blockAt+1, newBlock(all[:blockMax/2]), newBlock(all[blockMax/2:]))
+		q.replace(blockAt, blockAt+1, newBlock(all[:blockMax/2]), newBlock(all[blockMax/2:]))
 	}
+	q.changed(blockAt)
 }
 
 // remove removes the entry with the hash, ID and offset of e, which must exist, and returns it.
@@ -123,12 +122,13 @@ func (q *queue) remove(e entry) entry {
 	b.entries = slices.Delete(b.entries, at, at+1)
 	switch {
 	case len(b.entries) == 0:
-		q.blocks = slices.Delete(q.blocks, blockAt, blockAt+1)
+		q.replace(blockAt, blockAt+1)
 	case cap(b.entries)-len(b.entries) > 2*blockSpare:
 		*b = newBlock(b.entries)
 	default:
 		b.summarize()
 	}
+	q.changed(blockAt)
 	return removed
 }
 
@@ -167,52 +167,45 @@ func (q *queue) someReady(count int) (list []entry) {
 
 // advance makes the entries ready whose time has come.
 func (q *queue) advance(now int64) {
-	if now < q.nextDue {
-		return
-	}
-	q.nextDue = math.MaxInt64
-	for i := range q.blocks {
-		b := &q.blocks[i]
-		if b.nextDue <= now {
-			for j := range b.entries {
-				if e := &b.entries[j]; e.due != 0 && e.due <= now {
-					e.due = 0
-					q.ready++
-				}
-			}
-			b.summarize()
+	for q.len > q.ready {
+		at := int(q.winnersOf(0, len(q.blocks)).due)
+		b := &q.blocks[at]
+		if b.nextDue > now {
+			return
 		}
-		q.nextDue = min(q.nextDue, b.nextDue)
+		for i := range b.entries {
+			if e := &b.entries[i]; e.due != 0 && e.due <= now {
+				e.due = 0
+				q.ready++
+			}
+		}
+		b.summarize()
+		q.changed(at)
 	}
 }
 
 // oldest returns the ready entry that has waited longest. There must be one.
-func (q *queue) oldest() entry {
-	var oldest *entry
-	for i := range q.blocks {
-		if b := &q.blocks[i]; b.hasReady && (oldest == nil || b.oldest.olderThan(oldest)) {
-			oldest = &b.oldest
-		}
-	}
-	return *oldest
-}
+func (q *queue) oldest() entry { return q.blocks[q.winnersOf(0, len(q.blocks)).oldest].oldest }
 
 // oldestOf returns the ready entry with a hash that has waited longest, if there is one.
 func (q *queue) oldestOf(hash uint64) (oldest entry, found bool) {
 	if q.len == 0 {
 		return oldest, false
 	}
+	first, _ := q.find(entry{hash: hash})
+	last, _ := q.find(entry{hash: hash, id: math.MaxUint64})
+	// Only the first and the last block may have other hashes.
 	var summary block
-	for i, _ := q.find(entry{hash: hash}); i < len(q.blocks) && q.blocks[i].entries[0].hash <= hash; i++ {
-		b := &q.blocks[i]
-		if b.hasReady && b.oldest.hash == hash {
-			summary.include(&b.oldest)
-			continue
-		}
-		for j := range b.entries {
-			if b.entries[j].hash == hash {
-				summary.include(&b.entries[j])
+	for _, at := range []int{first, last} {
+		for i, e := range q.blocks[at].entries {
+			if e.hash == hash {
+				summary.include(&q.blocks[at].entries[i])
 			}
+		}
+	}
+	if first+1 < last {
+		if b := &q.blocks[q.winnersOf(first+1, last).oldest]; b.hasReady {
+			summary.include(&b.oldest)
 		}
 	}
 	return summary.oldest, summary.hasReady

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -49,12 +50,42 @@ func TestQueueMatchesAList(t *testing.T) {
 	}
 }
 
+func TestQueueFindsTheOldestOfHashesThatSpanBlocks(t *testing.T) {
+	const hashes, count = 3, 20 * blockMax
+	r := rand.New(rand.NewPCG(1, 2))
+	var q queue
+	var list []entry
+	for i, since := range r.Perm(count) {
+		e := entry{hash: r.Uint64N(hashes), id: uint64(i), since: uint32(since)}
+		if e.id%5 == 0 {
+			e.due = 1
+		} else {
+			list = append(list, e)
+		}
+		q.add(e)
+	}
+	slices.SortFunc(list, func(a, b entry) int { return cmp.Compare(a.since, b.since) })
+	for _, want := range list {
+		if got, found := q.oldestOf(want.hash); !found || got != want || q.oldest() != want {
+			t.Fatalf("the oldest entry is %v, and that of its hash %v; want %v", q.oldest(), got, want)
+		}
+		q.remove(want)
+	}
+	for hash := range uint64(hashes) {
+		if got, found := q.oldestOf(hash); found {
+			t.Errorf("found %v, which is not ready", got)
+		}
+	}
+}
+
 func TestQueueNeedsLittleMemory(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	var q queue
 	check := func(limit int) {
 		t.Helper()
 		bytes := cap(q.blocks) * int(unsafe.Sizeof(block{}))
+		q.oldest()
+		bytes += cap(q.winners) * int(unsafe.Sizeof(winners{}))
 		for _, b := range q.blocks {
 			bytes += cap(b.entries) * int(unsafe.Sizeof(entry{}))
 		}
