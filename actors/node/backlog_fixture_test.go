@@ -235,7 +235,8 @@ func (b *backlog) holdLease(id uint64) {
 	b.settle()
 	ticks := 0
 	b.beforeTick = func() {
-		if ticks++; ticks%20 == 0 {
+		ticks++
+		if ticks%20 == 0 {
 			call(protocol.LeaseRenew)
 		}
 	}
@@ -254,7 +255,8 @@ func (b *backlog) unrelatedCall() (c cost) {
 	before := b.spent
 	var code messages.Code
 	b.nodes[b.masterOf(there)].node.Submit(b.command(b.key(here, 0), "Touch", 0), func(r *messages.Reply) {
-		code, c = r.GetCode(), b.spent.minus(before)
+		code = r.GetCode()
+		c = b.spent.minus(before)
 	})
 	b.settle()
 	b.until("a reply", func() bool { return code != messages.Code_CODE_UNSPECIFIED })

@@ -23,7 +23,8 @@ func TestBacklogsHaveNoCliffs(t *testing.T) {
 	for _, c := range backlogCases {
 		t.Run(c.name, func(t *testing.T) {
 			n := 100 * cmp.Or(c.small, 200)
-			small, large := c.run(t, n/100), c.run(t, n)
+			small := c.run(t, n/100)
+			large := c.run(t, n)
 			t.Logf("%d items: %+v\n%d items: %+v", n/100, small, n, large)
 			within := func(what string, got, limit cost) {
 				if got.rows > limit.rows || got.bytes > limit.bytes || got.commits > limit.commits {
@@ -239,7 +240,8 @@ func TestCancellationsWaitForStoredTasks(t *testing.T) {
 			if first.Reply != nil || second.Reply != nil {
 				t.Fatalf("before the tasks are read, the replies are %v and %v", first, second)
 			}
-			if b.await(second); first.GetCode() != messages.Code_CODE_OK || first.GetIndex() > second.GetIndex() {
+			b.await(second)
+			if first.GetCode() != messages.Code_CODE_OK || first.GetIndex() > second.GetIndex() {
 				t.Fatalf("the replies are %v and %v", first, second)
 			}
 			if again := seen[len(seen)-2]; again != seen[0] {

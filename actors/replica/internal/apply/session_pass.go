@@ -77,7 +77,8 @@ func (g *groupChanges) passSessions(sweep bool, limit int, budget *shared.Budget
 				return rows.Corrupt("session", key, err)
 			}
 			ops := c.passSession(key, row, sweep)
-			if (len(ops) > 0 && size >= limit) || (budget.Spent() && read >= sessionsAtOnceMin) {
+			pageEnds := budget.Spent() && read >= sessionsAtOnceMin
+			if pageEnds || (len(ops) > 0 && size >= limit) {
 				p.from = bytes.Clone(key)
 				return rows.ErrStop
 			}

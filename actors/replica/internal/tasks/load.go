@@ -62,7 +62,8 @@ func (tb *Table) Load(pt *apply.Partition) {
 	tb.open.partitions = append(tb.open.partitions, pt)
 	if last > 0 {
 		tb.loads = append(tb.loads, &load{
-			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, since: tb.Env.Cfg.Clock(), replayed: map[uint64]bool{},
+			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last,
+			since: tb.Env.Cfg.Clock(), replayed: map[uint64]bool{},
 		})
 	}
 }
