@@ -29,10 +29,15 @@ type verdicts struct {
 	// since is the tick from which this master has seen all failures.
 	since  uint64
 	actors map[actors.ActorID]*failureHistory
+	// rotation has the histories in the order in which ticks examine them, and may have some that have ended. added counts
+	// those that are new since the last examination.
+	rotation []*failureHistory
+	added    int
 }
 
 // failureHistory has the recent failures of an actor.
 type failureHistory struct {
+	id    actors.ActorID
 	pt    *apply.Partition
 	count int
 	last  uint64 // tick
@@ -54,6 +59,8 @@ const (
 	verdictTicks = 4
 	// verdictsMax limits the verdicts of one tick.
 	verdictsMax = 256
+	// examinedMax limits the histories that one tick examines, besides one for each new history.
+	examinedMax = 2048
 )
 
 // add counts a failure. It returns nil if the actor's failures are not kept. Held work has already failed repeatedly.
@@ -64,8 +71,10 @@ func (vs *verdicts) add(id actors.ActorID, cause string, held bool) *failureHist
 		if pt == nil || (len(vs.actors) >= unwatchedMax && !vs.isWatched(pt, id)) {
 			return nil
 		}
-		e = &failureHistory{pt: pt, first: vs.env.Tick, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
+		e = &failureHistory{id: id, pt: pt, first: vs.env.Tick, work: map[*failing.Record]bool{}, sends: map[turnLane]bool{}}
 		vs.actors[id] = e
+		vs.rotation = append(vs.rotation, e)
+		vs.added++
 	}
 	e.count++
 	if held {
@@ -148,15 +157,25 @@ func (vs *verdicts) notePause(e *failureHistory, t *turn) {
 
 // ticked reports the actors that have started to fail.
 func (vs *verdicts) ticked() {
-	if len(vs.actors) == 0 || !vs.env.Every(verdictTicks) {
+	if len(vs.rotation) == 0 || !vs.env.Every(verdictTicks) {
 		return
 	}
 	var started []actors.ActorID
-	for id, e := range vs.actors {
+	count := min(len(vs.rotation), examinedMax+vs.added)
+	vs.added = 0
+	for range count {
+		e := vs.rotation[0]
+		vs.rotation[0], vs.rotation = nil, vs.rotation[1:]
+		if vs.actors[e.id] != e {
+			continue
+		}
 		if !vs.failedWithin(e, protocol.FailuresCountFor) {
-			delete(vs.actors, id)
-		} else if !e.reported && e.count >= protocol.FailingAfter && vs.failedWithin(e, protocol.RecoveredAfter) {
-			started = append(started, id)
+			delete(vs.actors, e.id)
+			continue
+		}
+		vs.rotation = append(vs.rotation, e)
+		if !e.reported && e.count >= protocol.FailingAfter && vs.failedWithin(e, protocol.RecoveredAfter) {
+			started = append(started, e.id)
 		}
 	}
 	slices.SortFunc(started, rows.CompareActors)

@@ -212,6 +212,21 @@ func TestEvidenceAndVerdictsAreBounded(t *testing.T) {
 	wantExactly(t, "evidence in another group", newLevel5Fixture(t).verdicts.add(s.child, "held", true), nil)
 }
 
+func TestTicksExamineAPageOfFailingActors(t *testing.T) {
+	const pages = 3
+	s := newSupervised(t)
+	for i := range pages * examinedMax {
+		id := counterNamed(strconv.Itoa(i))
+		s.verdicts.actors[id] = &failureHistory{id: id, last: s.env.Tick}
+		s.verdicts.rotation = append(s.verdicts.rotation, s.verdicts.actors[id])
+	}
+	s.env.Tick += uint64(protocol.FailuresCountFor / s.env.Cfg.Limits.Tick)
+	for left := pages - 1; left >= 0; left-- {
+		s.ticks(verdictTicks)
+		wantExactly(t, "actors with failures", len(s.verdicts.actors), left*examinedMax)
+	}
+}
+
 func TestWhichErrorsCountAsFailures(t *testing.T) {
 	const held = protocol.FailingAfter
 	for class, want := range map[guard.Class][6]int{
