@@ -122,6 +122,19 @@ var backlogCases = []backlogCase{
 		release: func(b *backlog) { b.run(b.key(here, 0), func(tx itemTurn) { news.Publish(tx, itemOf(0)) }) },
 	},
 	{
+		name:    "topics",
+		fill:    atManyActors(func(_ *backlog, tx itemTurn, i int) { news.For(fmt.Sprint(i)).Subscribe(tx, consume) }),
+		release: atManyActors(func(_ *backlog, tx itemTurn, i int) { news.For(fmt.Sprint(i)).Publish(tx, itemOf(i)) }),
+	},
+	{
+		name: "messages of a topic",
+		fill: func(b *backlog) {
+			b.run(b.key(there, 0), func(tx itemTurn) { news.Subscribe(tx, consume) })
+			b.run(b.key(there, 1), func(tx itemTurn) { news.Subscribe(tx, touch) }) // a topic without a fast subscriber pushes back
+			atOneActor(func(_ *backlog, tx itemTurn, i int) { news.Publish(tx, itemOf(i)) })(b)
+		},
+	},
+	{
 		name: "watches", page: 4200, // a window of notices
 		fill: func(b *backlog) {
 			b.callEach(b.n/100, func(i int) *messages.Call { return b.command(b.key(there, i), "Touch", 0) })
