@@ -124,6 +124,8 @@ func (e *Engine) ingest(b *bulk) (err error) {
 	err = e.tables.around(func() (err error) {
 		e.values.writer.Lock()
 		defer e.values.writer.Unlock()
+		e.gaps.beginIngest()
+		defer e.gaps.endCommit()
 		stats, err = e.db.IngestWithStats(context.Background(), []string{b.path})
 		return err
 	})

@@ -44,6 +44,8 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 	if err != nil {
 		return 0, err
 	}
+	e.gaps.beginCommit(writes)
+	defer e.gaps.endCommit()
 	for _, w := range separated {
 		if err := pebblebatch.Append(batch, w.Ops); err != nil {
 			return 0, e.failure.fail("add a write", err)

@@ -39,7 +39,8 @@
 // format 4 on, tables have parity files that repair most damage; see internal/parity. The types check, damageRecords,
 // tableRepair and fileRepair share the work on damage, and each states its invariants.
 //
-// Deleted rows stay in the files until their space is needed. Purge removes them at once; see purge.go.
+// Deleted rows stay in the files until their space is needed. Purge removes them at once; see purge.go. Until then,
+// scans remember where many of them are, and seek over them; see gaps.go.
 //
 // An Engine is the same store without the queue and without its own goroutines: the
 // caller commits, and decides when to sync. Simulations use it.

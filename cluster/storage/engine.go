@@ -37,6 +37,7 @@ type Engine struct {
 	watch  io.Closer
 	counts counters
 	points pointReads
+	gaps   gaps
 	values values
 	parity *parity.FS
 	damage damageRecords
@@ -94,6 +95,7 @@ func newEngine(cfg Config, readOnly bool) *Engine {
 	}
 	e.files = fileRepair{failure: &e.failure, damage: &e.damage, readOnly: readOnly}
 	e.check.engine = e
+	e.gaps.bytesMax = cfg.CacheBytes / gapsShare
 	fs := cfg.FS
 	if fs == nil {
 		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)

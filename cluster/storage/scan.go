@@ -66,11 +66,15 @@ func (e *Engine) scanRest(s *rowScan) (err error) {
 	case s.visited:
 		from = successor(s.last)
 	}
-	it, err := s.reader.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	it, gaps, err := e.newIter(s.reader, from, to)
 	if err != nil {
 		return err
 	}
 	defer func() {
+		if gaps != nil {
+			gaps.end()
+		}
+		e.gaps.steps.Add(it.Stats().InternalStats.PointCount)
 		if closeErr := it.Close(); err == nil && s.result == nil { // it returns the iterator's error
 			err = closeErr
 		}
@@ -79,15 +83,21 @@ func (e *Engine) scanRest(s *rowScan) (err error) {
 	switch {
 	case lost == nil:
 	case s.back && (to == nil || bytes.Compare(lost.To, to) < 0):
-		it.SetBounds(lost.To, to)
+		from = lost.To
 	case !s.back && bytes.Compare(from, lost.From) < 0:
-		it.SetBounds(from, lost.From)
+		to = lost.From
 	default:
 		// The scan starts inside the lost range.
 		s.result = e.damage.readError(lost.damage())
 		return nil
 	}
-	if err := e.visitAll(s, it); err != nil {
+	if gaps != nil {
+		err = e.visitAround(s, it, gaps, string(from), string(to))
+	} else {
+		it.SetBounds(from, to)
+		err = e.visitAll(s, it, nil)
+	}
+	if err != nil {
 		return err
 	}
 	// The visitor wants more rows. Ending without an error would pass the lost ones off as absent.
@@ -97,7 +107,79 @@ func (e *Engine) scanRest(s *rowScan) (err error) {
 	return nil
 }
 
-func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator) error {
+// newIter returns an iterator, with the gaps of its view if it can have any. A snapshot may have rows in today's gaps.
+func (e *Engine) newIter(reader pebble.Reader, from, to []byte) (*pebble.Iterator, *gapScan, error) {
+	bounds := &pebble.IterOptions{LowerBound: from, UpperBound: to}
+	if reader != pebble.Reader(e.db) || !mayHaveGaps(from) || to == nil {
+		it, err := reader.NewIter(bounds)
+		return it, nil, err
+	}
+	for {
+		gaps := e.gaps.beginScan(from, to)
+		it, err := reader.NewIter(bounds)
+		if err == nil && !gaps.outdated() {
+			return it, gaps, nil
+		}
+		gaps.end()
+		if err == nil {
+			err = it.Close()
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+}
+
+// visitAround visits the rows with from <= key < to. It seeks over the known gaps, and records new ones.
+func (e *Engine) visitAround(s *rowScan, it *pebble.Iterator, gaps *gapScan, from, to string) error {
+	// A run is the keys between two rows. Its cost is the steps of the iterator since runStart, and its seeks.
+	var runStart, seeks uint64
+	isFirst := true
+	// endRun ends a run at a row, or with nil at the end of the range.
+	endRun := func(row []byte) {
+		steps := it.Stats().InternalStats.PointCount
+		if steps-runStart+seeks*seekSteps >= gapSteps {
+			low, high := s.last, row
+			if isFirst {
+				low = nil
+			}
+			if s.back {
+				low, high = high, low
+			}
+			gapFrom := from
+			if low != nil {
+				gapFrom = string(low) + "\x00"
+			}
+			gaps.found(gapFrom, cmp.Or(string(high), to))
+		}
+		runStart, seeks, isFirst = steps, 0, false
+	}
+	for restFrom, restTo := from, to; restFrom < restTo; seeks++ {
+		low, high := restFrom, restTo
+		gap := gaps.known.First(low, high, s.back)
+		switch {
+		case gap == nil:
+		case s.back:
+			low, restTo = gap.To, gap.From
+		default:
+			high, restFrom = gap.From, gap.To
+		}
+		if low < high {
+			it.SetBounds([]byte(low), []byte(high))
+			if err := e.visitAll(s, it, endRun); err != nil || s.result != nil {
+				return err
+			}
+		}
+		if gap == nil {
+			break
+		}
+	}
+	endRun(nil)
+	return nil
+}
+
+// visitAll visits the rows within the iterator's bounds. It first passes each key to reached, unless that is nil.
+func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator, reached func(key []byte)) error {
 	first, next := it.First, it.Next
 	if s.back {
 		first, next = it.Last, it.Prev
@@ -108,6 +190,9 @@ func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator) error {
 		err = cmp.Or(err, e.failure.halted())
 		if err != nil {
 			return err
+		}
+		if reached != nil {
+			reached(it.Key())
 		}
 		if e.values.log.IsPointer(value) {
 			buffer, s.result = e.readValue(it.Key(), value, buffer)

@@ -1,0 +1,239 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+)
+
+func gapKey(i int) string { return fmt.Sprintf("k%06d", i) }
+
+// opsOn returns puts or deletions of the keys from <= i < to.
+func opsOn(kind rows.OpKind, from, to int) (ops []rows.Op) {
+	for i := from; i < to; i++ {
+		ops = append(ops, rows.Op{Kind: kind, Key: []byte(gapKey(i))})
+	}
+	return ops
+}
+
+// firstKeys returns up to limit keys of a range.
+func firstKeys(t *testing.T, s *Store, from, to string, back bool, limit int) (keys []string) {
+	t.Helper()
+	scan := s.Scan
+	if back {
+		scan = s.ScanBack
+	}
+	err := scan([]byte(from), []byte(to), func(key, _ []byte) error {
+		if keys = append(keys, string(key)); len(keys) == limit {
+			return rows.ErrStop
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, rows.ErrStop) {
+		t.Fatal(err)
+	}
+	return keys
+}
+
+func TestScansAroundGapsMatchAMap(t *testing.T) {
+	const keys = 400
+	for seed := range uint64(12) {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		s, model := open(t, Config{FS: Memory(), DisableCompactions: true}), map[string]bool{}
+		if seed%3 == 0 {
+			s.engine.gaps.bytesMax = 400
+		}
+		apply := func(ops ...rows.Op) {
+			must(t, write(t, s, false, ops...))
+			for _, op := range ops {
+				model[string(op.Key)] = op.Kind == rows.Put
+			}
+		}
+		for step := range 400 {
+			low := rng.IntN(keys)
+			high := low + 1 + rng.IntN(150)
+			switch action := rng.IntN(100); {
+			case action < 15:
+				ops := opsOn(rows.Put, low, high)
+				rng.Shuffle(len(ops), func(i, j int) { ops[i], ops[j] = ops[j], ops[i] })
+				apply(ops[:1+rng.IntN(min(len(ops), 20))]...)
+			case action < 35:
+				apply(opsOn(rows.Delete, low, high)...)
+			case action < 37:
+				must(t, write(t, s, false, rows.Op{Kind: rows.DeleteRange, Key: []byte(gapKey(low)), Value: []byte(gapKey(high))}))
+				maps.DeleteFunc(model, func(key string, _ bool) bool { return key >= gapKey(low) && key < gapKey(high) })
+			case action < 38:
+				b := s.NewBulk()
+				addTo(t, b, put(gapKey(low), ""))
+				b.Submit()
+				apply()
+				model[gapKey(low)] = true
+			case action < 39:
+				must(t, s.engine.db.Flush())
+			default:
+				from, to := []string{"k", gapKey(low)}[rng.IntN(2)], []string{"l", gapKey(high)}[rng.IntN(2)]
+				back, limit := rng.IntN(2) == 0, 1+rng.IntN(2)*rng.IntN(50)
+				want := slices.DeleteFunc(slices.Sorted(maps.Keys(model)), func(key string) bool { return !model[key] || key < from || key >= to })
+				if back {
+					slices.Reverse(want)
+				}
+				if got := firstKeys(t, s, from, to, back, limit); !slices.Equal(got, want[:min(limit, len(want))]) {
+					t.Fatalf("seed %d, step %d: from %s to %s, back %v: got %q, want the first %d of %q", seed, step, from, to, back, got, limit, want)
+				}
+			}
+			if g := &s.engine.gaps; g.ranges.Bytes() > g.bytesMax || len(g.scans) > 0 {
+				t.Fatalf("seed %d, step %d: the gaps have %d bytes and %d scans", seed, step, g.ranges.Bytes(), len(g.scans))
+			}
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestScansSeekOverTombstones(t *testing.T) {
+	// The keys from low to high are deleted before the rounds start.
+	const low, high, rounds, stepsPerRound = 10_000, 20_000, 200, 4 * gapSteps
+	type round struct {
+		puts     []int
+		from, to string
+		back     bool
+	}
+	for name, next := range map[string]func(i int) round{
+		"queue":           func(i int) round { return round{[]int{high + i}, "k", "l", false} },
+		"stack":           func(i int) round { return round{[]int{low - i}, "k", "l", true} },
+		"empty":           func(i int) round { return round{nil, "k", "l", i%2 == 0} },
+		"urgent entries":  func(i int) round { return round{[]int{low - i, high + i}, "k", "l", false} },
+		"three parts":     func(i int) round { return round{[]int{low - i, (low+high)/2 + i, high + i}, "k", "l", false} },
+		"from the middle": func(i int) round { return round{[]int{high + i}, gapKey(low + 37*i), "l", false} },
+		"up to the range": func(i int) round { return round{[]int{i}, "k", gapKey(low), false} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := open(t, Config{FS: Memory(), DisableCompactions: true})
+			must(t, write(t, s, false, opsOn(rows.Delete, low, (low+high)/2)...))
+			must(t, s.engine.db.Flush())
+			must(t, write(t, s, false, opsOn(rows.Delete, (low+high)/2, high)...))
+			firstKeys(t, s, next(0).from, next(0).to, next(0).back, 1)
+			before := s.engine.gaps.steps.Load()
+			for i := range rounds {
+				r := next(i)
+				var puts, deletions []rows.Op
+				for _, n := range r.puts {
+					puts, deletions = append(puts, opsOn(rows.Put, n, n+1)...), append(deletions, opsOn(rows.Delete, n, n+1)...)
+				}
+				must(t, write(t, s, false, puts...))
+				if got := firstKeys(t, s, r.from, r.to, r.back, 32); len(got) != len(puts) {
+					t.Fatalf("round %d found %q", i, got)
+				}
+				must(t, write(t, s, false, deletions...))
+			}
+			if steps := (s.engine.gaps.steps.Load() - before) / rounds; steps > stepsPerRound {
+				t.Errorf("each scan took %d steps", steps)
+			}
+		})
+	}
+}
+
+// storeWithGap returns a store without rows that has one gap, over all keys.
+func storeWithGap(t *testing.T) *Store {
+	t.Helper()
+	s := open(t, Config{FS: Memory(), DisableCompactions: true})
+	must(t, write(t, s, false, opsOn(rows.Delete, 0, 100)...))
+	if readRows(t, s); s.engine.gaps.ranges.Empty() {
+		t.Fatal("the scan left no gap")
+	}
+	return s
+}
+
+func TestRefilledGapLeavesFewParts(t *testing.T) {
+	s := storeWithGap(t)
+	for i := range 100 {
+		must(t, write(t, s, false, opsOn(rows.Put, 50*i, 50*i+50)...))
+	}
+	parts, g := 0, &s.engine.gaps.ranges
+	for r := g.After(""); r != nil; r = g.After(r.To) {
+		parts++
+	}
+	if got := len(readRows(t, s)); got != 5000 || parts > gapParts*gapCuts {
+		t.Errorf("the store has %d rows between %d gaps", got, parts)
+	}
+}
+
+func TestGapOmitsRowsThatItsScanMissed(t *testing.T) {
+	for name, add := range map[string]func(*Store){
+		"put": func(s *Store) { must(t, write(t, s, false, put(gapKey(50), ""))) },
+		"table": func(s *Store) {
+			b := s.NewBulk()
+			addTo(t, b, put(gapKey(50), ""))
+			b.Submit()
+			must(t, write(t, s, false))
+		},
+	} {
+		s := open(t, Config{FS: Memory(), DisableCompactions: true})
+		must(t, write(t, s, false, append(opsOn(rows.Delete, 1, 100), put(gapKey(0), ""))...))
+		must(t, s.Scan([]byte("k"), []byte("l"), func(_, _ []byte) error {
+			add(s)
+			return nil
+		}))
+		if got := readRows(t, s); len(got) != 2 {
+			t.Errorf("after a %s during a scan, the rows are %q", name, got)
+		}
+	}
+}
+
+func TestGapOmitsTheRunningCommit(t *testing.T) {
+	s := storeWithGap(t)
+	g := &s.engine.gaps
+	early := g.beginScan([]byte("k"), []byte("l"))
+	g.beginCommit([]*rows.Write{{Ops: opsOn(rows.Put, 50, 51)}})
+	if !early.outdated() {
+		t.Error("a scan may use a gap that a commit has cut")
+	}
+	early.end()
+	readRows(t, s)
+	if gap := g.ranges.First(gapKey(50), gapKey(50)+"\x00", false); gap != nil {
+		t.Errorf("the gap %+v has a row that is about to become visible", gap)
+	}
+	g.endCommit()
+}
+
+func TestSnapshotSeesRowsInLaterGaps(t *testing.T) {
+	s := open(t, Config{FS: Memory(), DisableCompactions: true})
+	must(t, write(t, s, false, opsOn(rows.Put, 0, 100)...))
+	view := s.Snapshot()
+	defer view.Close()
+	must(t, write(t, s, false, opsOn(rows.Delete, 0, 100)...))
+	if now, then := len(readRows(t, s)), len(readRows(t, view)); now != 0 || then != 100 {
+		t.Errorf("the store has %d rows, and the snapshot %d", now, then)
+	}
+}
+
+func TestConcurrentScansSeeWholeCommits(t *testing.T) {
+	// Each commit moves the only row to a deleted key.
+	const commits = 3000
+	at := func(i int) int { return i * 37 % 200 }
+	s := open(t, Config{FS: Memory(), DisableCompactions: true})
+	must(t, write(t, s, false, append(opsOn(rows.Delete, 0, 200), put(gapKey(0), ""))...))
+	done := make(chan error, 1)
+	var move func(i int)
+	move = func(i int) {
+		ops := append(opsOn(rows.Delete, at(i), at(i)+1), put(gapKey(at(i+1)), ""))
+		s.Submit(&rows.Write{Ops: ops, Done: func(err error) {
+			if err != nil || i == commits {
+				done <- err
+			} else {
+				move(i + 1)
+			}
+		}})
+	}
+	move(0)
+	for back := false; len(done) == 0; back = !back {
+		if got := firstKeys(t, s, "k", "l", back, 2); len(got) != 1 {
+			t.Fatalf("a scan found %q", got)
+		}
+	}
+	must(t, <-done)
+}
