@@ -50,8 +50,11 @@ type Activation struct {
 	firing *protocol.Firing
 	// recent are writes to buckets that the store does not include yet. cleared hides the store's
 	// entries, because the actor was deleted.
-	recent  map[entry]write
-	cleared bool
+	recent       map[entry]write
+	recentSorted library.SortedBuckets
+	cleared      bool
+	// recording is set while a turn runs that may become a sample.
+	recording *library.Recording
 	// receivers are the behaviors that sends can go to, or nil if they are unknown.
 	// receiversComplete is set if no other kinds exist. See Among.
 	receivers         map[string]*Behavior

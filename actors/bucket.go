@@ -111,6 +111,7 @@ func (t *turn) setEntry(k entry, w write) {
 		p.writes = t.activation.emptyWrites()
 	}
 	p.writes[k] = w
+	p.sorted.Add(k.bucket, k.key, w.sorted())
 }
 
 // Get returns a copy of an entry, and false if there is none.

@@ -3,8 +3,9 @@ package actors
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
+	"iter"
+
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 )
 
 // bucketReader is a handler's access to its actor's buckets. It looks in three places, in this
@@ -70,38 +71,35 @@ func (r *bucketReader) checkOpen() {
 }
 
 // store returns the stored buckets, or nil if they have no valid entries.
-func (r *bucketReader) store() Buckets {
-	if r.activation.cleared {
+func (a *Activation) store() Buckets {
+	if a.cleared {
 		return nil
 	}
-	return r.activation.buckets
+	return a.buckets
 }
 
-// unstored finds an entry among the writes of this turn and the earlier writes that the store lacks.
-func (r *bucketReader) unstored(k entry) (w write, known bool) {
-	if r.turn != nil && r.turn.effects != nil {
-		w, known = r.turn.effects.writes[k]
-		if known {
-			return w, true
-		}
+// earlier returns the buckets without the writes of the running turn.
+func (r *bucketReader) earlier() Buckets {
+	if recording := r.activation.recording; recording != nil {
+		return recording
 	}
-	w, known = r.activation.recent[k]
-	if known {
-		r.activation.recordRecent(k, w)
+	return (*earlierTurns)(r.activation)
+}
+
+// written returns the writes of the running turn.
+func (r *bucketReader) written() map[entry]write {
+	if r.turn == nil || r.turn.effects == nil {
+		return nil
 	}
-	return w, known
+	return r.turn.effects.writes
 }
 
 func (r *bucketReader) get(bucket, key string) ([]byte, bool) {
 	r.checkOpen()
-	if w, known := r.unstored(entry{bucket, key}); known {
+	if w, known := r.written()[entry{bucket, key}]; known {
 		return w.value, !w.deleted
 	}
-	store := r.store()
-	if store == nil {
-		return nil, false
-	}
-	data, found, err := store.Get(bucket, []byte(key))
+	data, found, err := r.earlier().Get(bucket, []byte(key))
 	if err != nil {
 		r.storeFailed(err, "bucket %q: the entry %q cannot be read", bucket, key)
 	}
@@ -114,95 +112,57 @@ func (r *bucketReader) scan(bucket, low, high string, reverse bool, visit func(k
 	if high != "" && high <= low {
 		return
 	}
-	m := &mergedScan{r: r, recent: r.recentInRange(bucket, low, high), reverse: reverse, visit: visit}
-	if reverse {
-		slices.Reverse(m.recent)
+	yield := func(key, value []byte) bool {
+		more := visit(string(key), value)
+		r.checkOpen() // the iterator may have been kept
+		return more
 	}
-	if store := r.store(); store != nil {
-		if err := store.Scan(bucket, []byte(low), []byte(high), reverse, m.visitStored); err != nil {
-			r.storeFailed(err, "bucket %q cannot be scanned", bucket)
-		}
+	var err error
+	if writes := r.written(); len(writes) > 0 {
+		err = r.turn.effects.sorted.Of(bucket, writesTo(bucket, writes)).Scan(r.earlier().Scan, []byte(low), []byte(high), reverse, yield)
+	} else {
+		err = r.earlier().Scan(bucket, []byte(low), []byte(high), reverse, yield)
 	}
-	for len(m.recent) > 0 && !m.ended {
-		m.next()
-	}
-}
-
-// keyedWrite is a write with its key.
-type keyedWrite struct {
-	key string
-	write
-}
-
-// recentInRange copies the recent writes to a bucket between two keys, in order, because the loop
-// over a scan may write too.
-func (r *bucketReader) recentInRange(bucket, low, high string) []keyedWrite {
-	var list []keyedWrite
-	inRange := func(k entry) bool { return k.bucket == bucket && k.key >= low && (high == "" || k.key < high) }
-	var current map[entry]write
-	if r.turn != nil && r.turn.effects != nil {
-		current = r.turn.effects.writes
-	}
-	for k, w := range current {
-		if inRange(k) {
-			list = append(list, keyedWrite{k.key, w})
-		}
-	}
-	for k, w := range r.activation.recent {
-		if !inRange(k) {
-			continue
-		}
-		r.activation.recordRecent(k, w)
-		if _, newer := current[k]; !newer {
-			list = append(list, keyedWrite{k.key, w})
-		}
-	}
-	slices.SortFunc(list, func(a, b keyedWrite) int { return strings.Compare(a.key, b.key) })
-	return list
-}
-
-// mergedScan visits recent writes and stored entries in one order. A recent write replaces the
-// stored entry with the same key.
-type mergedScan struct {
-	r       *bucketReader
-	recent  []keyedWrite // recent writes that are not visited yet
-	reverse bool
-	ended   bool
-	visit   func(key string, data []byte) bool
-}
-
-// visitStored visits the store's next entry; false ends the store's scan.
-func (m *mergedScan) visitStored(key, value []byte) bool {
-	k := string(key)
-	for len(m.recent) > 0 && !m.ended {
-		order := strings.Compare(m.recent[0].key, k)
-		if m.reverse {
-			order = -order
-		}
-		if order > 0 {
-			break
-		}
-		m.next()
-		if order == 0 {
-			return !m.ended
-		}
-	}
-	if !m.ended {
-		m.yield(k, value)
-	}
-	return !m.ended
-}
-
-// next visits the first recent write.
-func (m *mergedScan) next() {
-	first := m.recent[0]
-	m.recent = m.recent[1:]
-	if !first.deleted {
-		m.yield(first.key, first.value)
+	if err != nil {
+		r.storeFailed(err, "bucket %q cannot be scanned", bucket)
 	}
 }
 
-func (m *mergedScan) yield(key string, data []byte) {
-	m.ended = !m.visit(key, data)
-	m.r.checkOpen() // the iterator may have been kept
+func writesTo(bucket string, writes map[entry]write) iter.Seq2[string, library.Write] {
+	return func(yield func(string, library.Write) bool) {
+		for k, w := range writes {
+			if k.bucket == bucket && !yield(k.key, w.sorted()) {
+				return
+			}
+		}
+	}
+}
+
+// earlierTurns are an activation's recent writes on top of its store.
+type earlierTurns Activation
+
+// Get implements [Buckets].
+func (e *earlierTurns) Get(bucket string, key []byte) (value []byte, found bool, err error) {
+	if w, known := e.recent[entry{bucket, string(key)}]; known {
+		return w.value, !w.deleted, nil
+	}
+	if store := (*Activation)(e).store(); store != nil {
+		return store.Get(bucket, key)
+	}
+	return nil, false, nil
+}
+
+// Scan implements [Buckets].
+func (e *earlierTurns) Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
+	var stored library.ScanFunc
+	if store := (*Activation)(e).store(); store != nil {
+		stored = store.Scan
+	}
+	switch {
+	case len(e.recent) > 0:
+		return e.recentSorted.Of(bucket, writesTo(bucket, e.recent)).Scan(stored, from, to, reverse, visit)
+	case stored != nil:
+		return stored(bucket, from, to, reverse, visit)
+	}
+	return nil
 }

@@ -1,7 +1,6 @@
 package actors
 
 import (
-	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -34,6 +33,7 @@ type Reader interface{ bucketReader() *bucketReader }
 // are discarded.
 type pendingEffects struct {
 	writes map[entry]write
+	sorted library.SortedBuckets
 	sends  []*messages.Send
 	events []*messages.Emitted
 	tasks  []*messages.Work
@@ -84,6 +84,8 @@ type write struct {
 func (w write) of(k entry) *messages.BucketWrite {
 	return &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.deleted}
 }
+
+func (w write) sorted() library.Write { return library.Write{Value: w.value, Deleted: w.deleted} }
 
 // pending returns the turn's effects, and allocates them on first use.
 func (t *turn) pending() *pendingEffects {
@@ -168,7 +170,10 @@ func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	if len(a.recent) == 0 {
 		a.recent = p.writes
 	} else {
-		maps.Copy(a.recent, p.writes)
+		for k, w := range p.writes {
+			a.recent[k] = w
+			a.recentSorted.Add(k.bucket, k.key, w.sorted())
+		}
 	}
 	e.Buckets = sortedWrites(p.writes)
 }
@@ -305,6 +310,7 @@ func (a *Activation) dropRecent() {
 	if len(a.recent) == 0 {
 		return
 	}
+	a.recentSorted = nil
 	_, related := a.recent[entry{protocol.CountsBucket, protocol.CountsKey}] // the actor may never write another entry
 	if related || len(a.recent) > recentKept {
 		a.recent = nil

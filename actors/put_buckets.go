@@ -134,7 +134,7 @@ func (r *bucketReader) names() ([]string, error) {
 	for k := range r.activation.recent {
 		set[k.bucket] = true
 	}
-	if store := r.store(); store != nil {
+	if store := r.activation.store(); store != nil {
 		lister, ok := store.(bucketLister)
 		if !ok {
 			return nil, errors.New("its store cannot list buckets")

@@ -20,9 +20,8 @@ func KeepInputs() Option { return option(func(b *Behavior) { b.hints.KeepsInputs
 // Record is for the engine: it runs a command or a query. If the turn is chosen, fails or panics, it becomes the recording's
 // sample, whose result is empty after a panic.
 func (a *Activation) Record(in Input, r *library.Recording) (effects Effects, err error) {
-	store := a.buckets
-	if store != nil {
-		r.Source, a.buckets = store, r
+	if a.store() != nil {
+		r.Source, a.recording = (*earlierTurns)(a), r
 	}
 	a.subscription = knownSubscription{}
 	cached := a.cache != nil
@@ -31,7 +30,7 @@ func (a *Activation) Record(in Input, r *library.Recording) (effects Effects, er
 	}
 	returned := false
 	defer func() {
-		a.buckets = store
+		a.recording = nil
 		if r.Sample == nil && (!returned || CodeOf(err) == CodeFailed) {
 			r.Sample = a.sampleOf(&in, cached) // a failed turn has changed none of its inputs
 		}
@@ -60,7 +59,7 @@ func (a *Activation) sampleOf(in *Input, cached bool) *messages.TurnSample {
 	s := &messages.TurnSample{
 		Kind: a.id.Kind, Key: a.id.Key, Method: in.Method.Name, BehaviorVersion: a.behavior.version, Level: a.level(),
 		Query: in.Method.Query, Internal: in.Method.Internal,
-		Exists: a.exists, State: a.last, Buckets: &messages.SampledBuckets{Complete: a.cleared || a.buckets == nil},
+		Exists: a.exists, State: a.last, Buckets: &messages.SampledBuckets{Complete: a.store() == nil},
 		Payload: in.Payload, Time: in.Now.UnixNano(), Seed: in.Seed, CorrelationId: in.CorrelationID, Atomic: in.Atomic,
 		Caller: in.Caller, Claims: in.Claims, Fired: in.Fired, Failure: in.Failure, AskWaits: uint32(in.Answers.Waits),
 	}
@@ -90,23 +89,16 @@ func (a *Activation) sampleOf(in *Input, cached bool) *messages.TurnSample {
 	return s
 }
 
-// recordRecent notes that a handler reads a recent write.
-func (a *Activation) recordRecent(k entry, w write) {
-	if r, recording := a.buckets.(*library.Recording); recording {
-		r.KeepRecent(w.of(k))
-	}
-}
-
 // addReads adds the stored entries that the handler has read, or that a library may have taken from its cache.
 func (a *Activation) addReads(r *library.Recording, cached bool) {
 	known := r.Sample.GetBuckets()
 	if cached && !known.GetComplete() {
+		r.Source = a.buckets // the recent writes now include this turn's, and the sample has the earlier ones
 		for _, bucket := range a.behavior.hints.CachedBuckets {
 			_ = r.Scan(bucket, nil, nil, false, func(_, _ []byte) bool { return r.BytesLeft >= 0 }) // the rest stays unknown
 		}
 	}
-	slices.SortFunc(r.Recent, library.CompareEntries)
-	known.Entries = slices.Concat(r.Entries, r.Recent, known.GetEntries())
+	known.Entries = slices.Concat(r.Entries, known.GetEntries())
 	known.Ranges = r.Ranges
 }
 

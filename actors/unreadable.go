@@ -65,7 +65,7 @@ func (a *Activation) runOnStandIn(state proto.Message, in Input) Effects {
 	defer func() { _ = recover() }()
 	a.state, a.unreadable = state, nil
 	a.timers = maps.Clone(a.timers)
-	a.recent = maps.Clone(a.recent)
+	a.recent, a.recentSorted = maps.Clone(a.recent), nil
 	effects, _ := a.run(in)
 	return effects
 }

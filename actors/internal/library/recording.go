@@ -22,10 +22,9 @@ type Recording struct {
 	// Sample is the result. It is valid until the turn's effects are recorded.
 	Sample *messages.TurnSample
 
-	Source Store
-	// Recent has the entries that the handler got from earlier turns, which Source does not include yet.
-	Entries, Recent []*messages.BucketWrite
-	Ranges          []*messages.SampledRange
+	Source  Store
+	Entries []*messages.BucketWrite
+	Ranges  []*messages.SampledRange
 }
 
 // recordOverhead is about the memory of an entry or a range, without its keys and value.
@@ -41,13 +40,6 @@ func (r *Recording) keep(bucket string, key, value []byte, found bool) {
 	if r.fits(len(key) + len(value)) {
 		entry := &messages.BucketWrite{Bucket: bucket, Key: bytes.Clone(key), Value: bytes.Clone(value), Deleted: !found}
 		r.Entries = append(r.Entries, entry)
-	}
-}
-
-// KeepRecent adds an entry to Recent.
-func (r *Recording) KeepRecent(w *messages.BucketWrite) {
-	if r.fits(len(w.GetKey()) + len(w.GetValue())) {
-		r.Recent = append(r.Recent, w)
 	}
 }
 

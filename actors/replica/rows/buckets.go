@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Buckets reads the buckets of one actor, from its overlay and the store. It implements
@@ -57,74 +56,25 @@ func (b *Buckets) Get(bucket string, key []byte) ([]byte, bool, error) {
 
 // Scan implements actors.Buckets.
 func (b *Buckets) Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
-	over, hidden := b.over.between(bucket, from, to)
-	m := &merge{over: over, visit: visit, reverse: reverse}
-	if reverse {
-		slices.Reverse(over)
+	if err := b.over.scan(b.stored, bucket, from, to, reverse, visit); err != nil {
+		return ReadError(fmt.Errorf("scan bucket %q: %w", bucket, err))
 	}
-	if !hidden {
-		if err := b.stored(bucket, from, to, reverse, m.stored); err != nil {
-			return ReadError(fmt.Errorf("scan bucket %q: %w", bucket, err))
-		}
-	}
-	m.rest()
 	return nil
 }
 
-// merge visits the entries of the overlay and the store in order; the overlay wins.
-type merge struct {
-	over    []*messages.BucketWrite
-	visit   func(key, value []byte) bool
-	reverse bool
-	ended   bool
-}
+// pageLimit limits what is read from the store at a time: a handler may be slow with each entry, and must not
+// keep a view of the store open.
+type pageLimit struct{ entries, bytes int }
 
-// stored takes the next entry of the store; false ends the scan.
-func (m *merge) stored(key, value []byte) bool {
-	for len(m.over) > 0 && !m.ended {
-		w := m.over[0]
-		order := bytes.Compare(w.GetKey(), key)
-		if m.reverse {
-			order = -order
-		}
-		if order > 0 {
-			break
-		}
-		m.over = m.over[1:]
-		m.give(w)
-		if order == 0 {
-			return !m.ended // the overlay's entry replaces it
-		}
-	}
-	if !m.ended && !m.visit(key, value) {
-		m.ended = true
-	}
-	return !m.ended
-}
+// Most handlers stop early, so a scan starts with a small page. Each further one is
+// pageGrowth times as large, up to largestPage.
+var firstPage, largestPage = pageLimit{32, 16 << 10}, pageLimit{256, 1 << 20}
 
-func (m *merge) give(w *messages.BucketWrite) {
-	if !w.GetDeleted() && !m.visit(w.GetKey(), w.GetValue()) {
-		m.ended = true
-	}
-}
+const pageGrowth = 8
 
-func (m *merge) rest() {
-	for _, w := range m.over {
-		if m.ended {
-			return
-		}
-		m.give(w)
-	}
+func (l pageLimit) next() pageLimit {
+	return pageLimit{min(pageGrowth*l.entries, largestPage.entries), min(pageGrowth*l.bytes, largestPage.bytes)}
 }
-
-// scanPage and scanPageBytes limit what is read from the store at a time: a handler
-// may be slow with each entry, and must not keep a view of the store open. Most handlers
-// stop early, so a scan starts with firstScanPage entries.
-const (
-	firstScanPage = 32
-	scanPage      = 256
-	scanPageBytes = 1 << 20
-)
 
 // stored scans the entries in the store, a page at a time.
 func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
@@ -134,7 +84,7 @@ func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit fun
 	if len(to) > 0 {
 		high = append(bytes.Clone(prefix), to...)
 	}
-	for limit := firstScanPage; bytes.Compare(low, high) < 0; limit = scanPage {
+	for limit := firstPage; bytes.Compare(low, high) < 0; limit = limit.next() {
 		page, more, err := b.page(low, high, reverse, limit)
 		if err != nil {
 			return err
@@ -159,8 +109,8 @@ func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit fun
 
 type storedEntry struct{ key, value []byte }
 
-// page reads up to limit entries; more is set if others may follow.
-func (b *Buckets) page(low, high []byte, reverse bool, limit int) (page []storedEntry, more bool, err error) {
+// page reads entries until they reach a limit; more is set if others may follow.
+func (b *Buckets) page(low, high []byte, reverse bool, limit pageLimit) (page []storedEntry, more bool, err error) {
 	size := 0
 	scan := b.store.Scan
 	if reverse {
@@ -170,7 +120,7 @@ func (b *Buckets) page(low, high []byte, reverse bool, limit int) (page []stored
 		size += len(key) + len(value)
 		both := slices.Concat(key, value)
 		page = append(page, storedEntry{slices.Clip(both[:len(key)]), both[len(key):]})
-		if len(page) == limit || size >= scanPageBytes {
+		if len(page) == limit.entries || size >= limit.bytes {
 			return ErrStop
 		}
 		return nil
@@ -229,12 +179,10 @@ func (b *Buckets) Names(limit int) ([]string, error) {
 // Each visits the entries of a bucket, in order, until visit returns false. It keeps a
 // view of the store open: visit must be quick.
 func (b *Buckets) Each(bucket string, visit func(key, value []byte) bool) error {
-	over, hidden := b.over.between(bucket, nil, nil)
-	m := &merge{over: over, visit: visit}
 	prefix := b.key(bucket, nil)
-	if !hidden {
-		err := b.store.Scan(prefix, PrefixEnd(prefix), func(key, value []byte) error {
-			if !m.stored(key[len(prefix):], value) {
+	stored := func(_ string, from, _ []byte, _ bool, visit func(key, value []byte) bool) error {
+		err := b.store.Scan(slices.Concat(prefix, from), PrefixEnd(prefix), func(key, value []byte) error {
+			if !visit(key[len(prefix):], value) {
 				return ErrStop
 			}
 			return nil
@@ -242,7 +190,7 @@ func (b *Buckets) Each(bucket string, visit func(key, value []byte) bool) error 
 		if err != nil && !errors.Is(err, ErrStop) {
 			return fmt.Errorf("scan bucket %q: %w", bucket, err)
 		}
+		return nil
 	}
-	m.rest()
-	return nil
+	return b.over.scan(stored, bucket, nil, nil, false, visit)
 }

@@ -1,12 +1,11 @@
 package rows
 
 import (
-	"bytes"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,15 +18,15 @@ import (
 type Overlay struct {
 	mu     sync.Mutex
 	writes map[string]overlaid // by bucket, zero byte, key
+	sorted library.SortedBuckets
 	// cleared hides the store's entries: the actor was deleted.
 	cleared *overlaid
 }
 
 // overlaid is one write.
 type overlaid struct {
-	value []byte
-	gone  bool
-	at    *uint64 // see Add
+	library.Write
+	at *uint64 // see Add
 }
 
 func overlayKey(bucket string, key []byte) string { return bucket + "\x00" + string(key) }
@@ -41,7 +40,9 @@ func (o *Overlay) Add(writes []*messages.BucketWrite, at *uint64) {
 		o.writes = map[string]overlaid{}
 	}
 	for _, w := range writes {
-		o.writes[overlayKey(w.GetBucket(), w.GetKey())] = overlaid{value: w.GetValue(), gone: w.GetDeleted(), at: at}
+		name, write := overlayKey(w.GetBucket(), w.GetKey()), library.Write{Value: w.GetValue(), Deleted: w.GetDeleted()}
+		o.writes[name] = overlaid{write, at}
+		o.sorted.Add(w.GetBucket(), name[len(w.GetBucket())+1:], write)
 	}
 }
 
@@ -50,7 +51,7 @@ func (o *Overlay) Clear(at *uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	clear(o.writes)
-	o.cleared = &overlaid{at: at}
+	o.sorted, o.cleared = nil, &overlaid{at: at}
 }
 
 // Flushed drops the writes up to an index, which the store now has. It reports whether the
@@ -60,6 +61,7 @@ func (o *Overlay) Flushed(index uint64) bool {
 	defer o.mu.Unlock()
 	written := func(w overlaid) bool { return *w.at != 0 && *w.at <= index }
 	maps.DeleteFunc(o.writes, func(_ string, w overlaid) bool { return written(w) })
+	o.sorted = nil
 	if len(o.writes) == 0 {
 		o.writes = nil // an empty map keeps its memory for as long as the actor is active
 	}
@@ -74,23 +76,39 @@ func (o *Overlay) get(bucket string, key []byte) (value []byte, found, known boo
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if w, ok := o.writes[overlayKey(bucket, key)]; ok {
-		return w.value, !w.gone, true
+		return w.Value, !w.Deleted, true
 	}
 	return nil, false, o.cleared != nil
 }
 
-// between returns the writes to a bucket with from <= key < to, in order, and
-// whether the store's entries are hidden.
-func (o *Overlay) between(bucket string, from, to []byte) ([]*messages.BucketWrite, bool) {
+// scan visits the entries of a bucket, of which stored has those in the store. It ignores later writes.
+func (o *Overlay) scan(stored library.ScanFunc, bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
+	writes, hidden := o.sortedWrites(bucket)
+	switch {
+	case writes != nil && hidden:
+		return writes.Scan(nil, from, to, reverse, visit)
+	case writes != nil:
+		return writes.Scan(stored, from, to, reverse, visit)
+	case hidden:
+		return nil
+	}
+	return stored(bucket, from, to, reverse, visit)
+}
+
+// sortedWrites returns the writes to a bucket, and whether the store's entries are hidden. The writes of an overlay
+// without any are nil, so that an actor that only reads keeps no memory.
+func (o *Overlay) sortedWrites(bucket string) (writes *library.SortedWrites, hidden bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var list []*messages.BucketWrite
-	prefix := bucket + "\x00"
-	for name, w := range o.writes {
-		if key, ok := strings.CutPrefix(name, prefix); ok && key >= string(from) && (len(to) == 0 || key < string(to)) {
-			list = append(list, &messages.BucketWrite{Bucket: bucket, Key: []byte(key), Value: w.value, Deleted: w.gone})
-		}
+	if len(o.writes) > 0 {
+		writes = o.sorted.Of(bucket, func(yield func(string, library.Write) bool) {
+			prefix := overlayKey(bucket, nil)
+			for name, w := range o.writes {
+				if key, ok := strings.CutPrefix(name, prefix); ok && !yield(key, w.Write) {
+					return
+				}
+			}
+		})
 	}
-	slices.SortFunc(list, func(a, b *messages.BucketWrite) int { return bytes.Compare(a.GetKey(), b.GetKey()) })
-	return list, o.cleared != nil
+	return writes, o.cleared != nil
 }
