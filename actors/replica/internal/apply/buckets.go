@@ -9,6 +9,48 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
+// Buckets are the buckets of an actor as they are now. Later commits do not show until they
+// are in the store.
+func (pt *Partition) Buckets(id actors.ActorID) *rows.Buckets {
+	over := &readerOverlay{}
+	over.catchUp(pt.unwritten.turnsOf(id))
+	return rows.NewBuckets(pt.env.Cfg.Store, pt.Space, id, &over.Overlay)
+}
+
+// ReaderBuckets is Buckets for an actor that is read again after each of its turns. It adds only the new turns to the
+// overlay of the last call, so the caller must have stopped using that call's result.
+func (pt *Partition) ReaderBuckets(id actors.ActorID) *rows.Buckets {
+	turns, c := pt.unwritten.turnsOf(id), &pt.unwritten.recent
+	if len(turns) == 0 {
+		return pt.Buckets(id)
+	}
+	if c.overlays == nil {
+		c.overlays = map[actors.ActorID]*readerOverlay{}
+	}
+	if c.overlays[id] == nil {
+		c.overlays[id] = &readerOverlay{}
+	}
+	over := c.overlays[id]
+	over.catchUp(turns)
+	return rows.NewBuckets(pt.env.Cfg.Store, pt.Space, id, &over.Overlay)
+}
+
+// readerOverlay has the bucket writes of an actor's first waiting turns.
+type readerOverlay struct {
+	rows.Overlay
+	turns int
+}
+
+func (o *readerOverlay) catchUp(turns []recentTurn) {
+	for _, t := range turns[o.turns:] {
+		if t.turn.GetState().GetDeleted() {
+			o.Clear(&t.index)
+		}
+		o.Add(t.turn.GetBuckets(), &t.index)
+	}
+	o.turns = len(turns)
+}
+
 // The bucket entries of a deleted actor are deleted one by one up to this number and size. The
 // limits bound what the loop reads for one deletion.
 const (

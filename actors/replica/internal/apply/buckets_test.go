@@ -48,3 +48,31 @@ func TestDeletionNeedsRangeOnlyForLargeBuckets(t *testing.T) {
 		}
 	}
 }
+
+func TestReaderBucketsAddOnlyNewTurns(t *testing.T) {
+	f := newFixture(t)
+	keys := func(b *rows.Buckets) (list []string) {
+		if err := b.Each("posts", func(key, _ []byte) bool { list = append(list, string(key)); return true }); err != nil {
+			t.Fatal(err)
+		}
+		return list
+	}
+	post := func(key string, gone bool) *turn {
+		return &turn{Buckets: []*messages.BucketWrite{{Bucket: "posts", Key: []byte(key), Deleted: gone}}}
+	}
+	f.commit(post("a", false))
+	f.check("the first read", "[a]", keys(f.pt.ReaderBuckets(alice)))
+	earlier := f.pt.Buckets(alice)
+	f.commit(post("b", false), post("a", true))
+	f.check("after further turns", "[b]", keys(f.pt.ReaderBuckets(alice)))
+	f.check("an earlier view", "[a]", keys(earlier))
+	f.flush()
+	f.commit(post("c", false))
+	f.check("after a write of rows", "[b c]", keys(f.pt.ReaderBuckets(alice)))
+	f.commit(&turn{State: deleted}, post("d", false))
+	f.check("after a deletion", "[d]", keys(f.pt.ReaderBuckets(alice)))
+	f.check("another actor", "[]", keys(f.pt.ReaderBuckets(bob)))
+	if got := testing.AllocsPerRun(3, func() { f.pt.ReaderBuckets(alice) }); got > 1 {
+		t.Errorf("a read without new turns makes %v allocations", got)
+	}
+}

@@ -135,19 +135,6 @@ func (pt *Partition) StoredTimers(id actors.ActorID) ([]*messages.TimerChange, e
 	return list, err
 }
 
-// Buckets are the buckets of an actor as they are now. Later commits do not show until they
-// are in the store.
-func (pt *Partition) Buckets(id actors.ActorID) *rows.Buckets {
-	over := &rows.Overlay{}
-	pt.unwritten.eachTurn(id, func(t *messages.Turn, index uint64) {
-		if t.GetState().GetDeleted() {
-			over.Clear(&index)
-		}
-		over.Add(t.GetBuckets(), &index)
-	})
-	return rows.NewBuckets(pt.env.Cfg.Store, pt.Space, id, over)
-}
-
 // Unrepaired reports whether the error of a read is damage that no replica is about to repair.
 func (pt *Partition) Unrepaired(err error) bool { return pt.env.Unrepaired(err) }
 

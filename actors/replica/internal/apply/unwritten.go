@@ -78,6 +78,8 @@ type recency struct {
 	// from and to are the first and the last log index that turns covers.
 	from, to uint64
 	turns    map[actors.ActorID][]recentTurn
+	// overlays are those of [Partition.ReaderBuckets].
+	overlays map[actors.ActorID]*readerOverlay
 }
 
 type recentTurn struct {
@@ -87,8 +89,14 @@ type recentTurn struct {
 
 // eachTurn visits the waiting turns of an actor, oldest first.
 func (u *Unwritten) eachTurn(id actors.ActorID, visit func(t *messages.Turn, index uint64)) {
+	for _, t := range u.turnsOf(id) {
+		visit(t.turn, t.index)
+	}
+}
+
+func (u *Unwritten) turnsOf(id actors.ActorID) []recentTurn {
 	if len(u.entries) == 0 {
-		return
+		return nil
 	}
 	c := &u.recent
 	if first := u.entries[0].Index; c.turns == nil || first != c.from || c.to > u.Applied {
@@ -102,7 +110,5 @@ func (u *Unwritten) eachTurn(id actors.ActorID, visit func(t *messages.Turn, ind
 			c.turns[of] = append(c.turns[of], recentTurn{t, c.to})
 		}
 	}
-	for _, t := range c.turns[id] {
-		visit(t.turn, t.index)
-	}
+	return c.turns[id]
 }

@@ -115,7 +115,7 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	rs.makeRoom()
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
-		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.Buckets(id)),
+		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.ReaderBuckets(id)),
 		weight: shared.ActivationBytes(row.GetState()) + shared.TimerBytes(timers),
 	}
 	rs.bytes += a.weight
