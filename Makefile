@@ -27,7 +27,7 @@ VERSION       ?= 0.0.0
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
-SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds|TestDisasters)$$
+SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestLargeBacklogs|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds|TestDisasters)$$
 # life, soak: the duration.
 LIFE          ?= 5m
 SOAK          ?= 130m
