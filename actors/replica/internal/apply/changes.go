@@ -24,6 +24,9 @@ type changes struct {
 	space uint64
 	// next is the partition's part of the applied row after these changes.
 	next *messages.AppliedRow
+	// sent lists the numbers of the new sends. arrivals has the newest answers to received sends; see arrivals.go.
+	sent     []sendNumber
+	arrivals []arrival
 	// states, sessions, tasks and prepared are the changed rows of these types. ops holds all other operations.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
@@ -31,9 +34,6 @@ type changes struct {
 	prepared map[actors.ActorID]preparedRow
 	ops      opList
 	emitted  []emitted
-	// sent lists the numbers of the new sends. newSends has the undelivered ones.
-	sent     []sendNumber
-	newSends map[sendNumber]newSend
 	// soleAnswers has the encoded rows of further changed sessions; see sole_answers.go.
 	soleAnswers map[string][]byte
 	// replies has the rows of the replies that the changed sessions have, or had, apart; see replies.go.
@@ -84,18 +84,8 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if len(c.next.Feeds) > 0 {
 		c.feedTurn(id, t, time, index)
 	}
-	if t.GetRequest() != nil && t.GetRequest().GetSequence() == 0 {
-		c.loadSessionFilter()
-	}
-	if t.GetSoleAnswer() {
-		c.replaceSession(t, index)
-	} else if t.GetRequest() != nil {
-		if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
-			a.Actor = unknownActor
-		}
-		if t.ReplyApart {
-			c.addReply(t)
-		}
+	if t.GetRequest() != nil {
+		c.answer(t, index)
 	}
 	if Erases(t) {
 		c.erase(t, time, index)
@@ -103,6 +93,29 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if HasOtherEffects(t) {
 		c.otherEffects(id, t)
 		c.events(t, time, index)
+	}
+}
+
+// answer adds the answer of a turn to its session.
+func (c *changes) answer(t *messages.Turn, index uint64) {
+	if rows.IsSendSession(string(t.GetRequest().GetClient())) {
+		if c.addArrival(t, index) {
+			return
+		}
+		c.settleArrivals()
+	}
+	if t.GetRequest().GetSequence() == 0 {
+		c.pt.loadSessionFilter(rows.Count(c.group.next), false)
+	}
+	if t.GetSoleAnswer() {
+		c.replaceSession(t, index)
+		return
+	}
+	if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
+		a.Actor = unknownActor
+	}
+	if t.ReplyApart {
+		c.addReply(t)
 	}
 }
 
@@ -246,7 +259,7 @@ func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 	}
 }
 
-// finish appends the operations: the ranges, then the rows in the order of their keys.
+// finish appends the operations: the ranges, then each type of rows in the order of their keys.
 func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	ops = c.ops.appendRanges(ops)
 	first := len(ops)
@@ -261,7 +274,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	}
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
 	c.pt.changedActors, c.pt.changedRows = len(c.states), len(c.ops.points)
-	ops = c.appendSessions(ops)
+	ops = c.appendSessions(c.appendArrivals(ops, arena))
 	c.finishReplies()
 	c.finishTasks()
 	c.finishPrepared()

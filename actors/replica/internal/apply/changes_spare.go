@@ -29,7 +29,8 @@ func emptyChanges(actorCount, rowCount int) *changes {
 
 // release leaves the memory of finished changes to later ones.
 func (c *changes) release() {
-	if max(len(c.states), len(c.sessions), len(c.soleAnswers), len(c.tasks)) > spareActorsMax || cap(c.ops.points) > spareRowsMax {
+	if max(len(c.states), len(c.sessions), len(c.soleAnswers), len(c.tasks)) > spareActorsMax ||
+		max(cap(c.ops.points), cap(c.sent), cap(c.arrivals)) > spareRowsMax {
 		return
 	}
 	clear(c.states)
@@ -40,7 +41,7 @@ func (c *changes) release() {
 	clear(c.ops.points)
 	*c = changes{
 		states: c.states, sessions: c.sessions, soleAnswers: c.soleAnswers, tasks: c.tasks, prepared: c.prepared,
-		ops: opList{points: c.ops.points[:0]},
+		ops: opList{points: c.ops.points[:0]}, sent: c.sent[:0], arrivals: c.arrivals[:0],
 	}
 	spareChanges.Put(c)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// filters spare a partition the search for new idempotency keys and new actors. Each is nil until it would have helped.
+// filters spare a partition the search for new idempotency keys, streams and actors. Each is nil until it would have helped.
 type filters struct {
 	// allowed is false in offline tools, whose rows can change in other ways.
 	allowed bool
@@ -27,19 +27,26 @@ func (pt *Partition) filterWords(limit, count int) int {
 	return max(pt.env.PerGroup(limit)/filterShare/count/8, 1)
 }
 
-// loadSessionFilter does one idempotency key's share of loading the filter. No write of rows may be pending.
-func (c *changes) loadSessionFilter() {
-	fs := &c.pt.filters
+// MissedStream counts a stream that had no session, and does its share of loading the filter.
+func (s *State) MissedStream(pt *Partition) { pt.loadSessionFilter(s.served, s.Writing()) }
+
+// loadSessionFilter does one new session's share of loading the filter of one of count partitions.
+// writing is set while a write of rows is pending.
+func (pt *Partition) loadSessionFilter(count int, writing bool) {
+	fs := &pt.filters
 	if !fs.allowed {
 		return
 	}
-	wordsMax := c.pt.filterWords(c.env.Cfg.Limits.SessionBytes, rows.Count(c.group.next))
+	wordsMax := pt.filterWords(pt.env.Cfg.Limits.SessionBytes, count)
 	if fs.sessions == nil || !fs.sessions.fits(wordsMax) {
-		fs.sessions = newRowFilter(rows.SessionSpan(c.space))
-		fs.sessions.loaded = c.env.Planted("filter-starts-empty")
+		if writing { // both the pieces and noteRows could miss the pending rows
+			return
+		}
+		fs.sessions = newRowFilter(rows.SessionSpan(pt.Space))
+		fs.sessions.loaded = pt.env.Planted("filter-starts-empty")
 	}
 	if piece := fs.sessions.missed(wordsMax, sessionPiece); piece != nil {
-		piece.Read(c.env.Cfg.Store)
+		piece.Read(pt.env.Cfg.Store)
 		piece.Deliver()
 	}
 }

@@ -39,13 +39,16 @@ type groupTotals struct {
 	tagsAnswers bool
 	// spareTasks are the rows of tasks that have ended. A workflow's turn ends one task and starts the next.
 	spareTasks []*messages.Work
-	sole       soleAnswer
+	// newSends has the undelivered sends without rows. One map for all partitions stays in the processor's cache.
+	newSends      map[sendID]newSend
+	sole          soleAnswer
+	arrivalMemory arrivalMemory
 }
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
 	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
 	g.next = cloneApplied(base)
-	g.kinds = map[string]uint64{}
+	g.kinds, g.newSends = map[string]uint64{}, map[sendID]newSend{}
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
 	}
@@ -117,7 +120,7 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 	for _, c := range g.parts {
 		if c != nil {
 			c.finishSends()
-			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks) + len(c.sessions) + len(c.soleAnswers)
+			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks) + len(c.sessions) + len(c.soleAnswers) + len(c.arrivals)
 		}
 	}
 	ops := make([]rows.Op, 0, count)

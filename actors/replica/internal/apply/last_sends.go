@@ -2,7 +2,6 @@ package apply
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -106,12 +105,7 @@ func (l lastSends) encodeIn(part *messages.AppliedRow) []byte {
 	for _, n := range l {
 		b = append(b, lastSendsField<<3|byte(protowire.BytesType), 0) // the length always fits into one byte
 		start := len(b)
-		if n.to != 0 {
-			b = binary.AppendUvarint(append(b, 1<<3), n.to)
-		}
-		if n.sequence != 0 {
-			b = binary.AppendUvarint(append(b, 2<<3), n.sequence)
-		}
+		b = appendNumber(appendNumber(b, 1, n.to), 2, n.sequence)
 		b[start-1] = byte(len(b) - start)
 	}
 	return append(b, rest...)

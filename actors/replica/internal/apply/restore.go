@@ -2,6 +2,7 @@ package apply
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -218,7 +219,8 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.replies)
 	clear(c.tasks)
 	clear(c.prepared)
-	clear(c.newSends)
+	maps.DeleteFunc(c.group.newSends, func(id sendID, _ newSend) bool { return id.space == c.space })
+	c.arrivals = nil
 	c.ops.removeRange(rows.SpaceSpan(c.space))
 	c.discarded = true
 	c.lastSession, c.emitted = nil, nil
@@ -244,6 +246,7 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 // be told apart: all their numbers count as confirmed, so that no retry runs.
 func (c *changes) mergeSession(s *Session) *Session {
 	c.noteReplies(s)
+	c.settleArrivals()
 	c.decodeSession(s.Client)
 	other := c.sessions[s.Client]
 	if other == nil {

@@ -25,24 +25,26 @@ func (n sendNumber) compare(other sendNumber) int {
 	return cmp.Compare(n.sequence, other.sequence)
 }
 
+// sendID identifies a send in a group by the space of the sending partition.
+type sendID struct {
+	space uint64
+	sendNumber
+}
+
 // send adds a send. It looks up nothing by stream: there are too many streams for the processor's cache.
 func (c *changes) send(from actors.ActorID, s *messages.Send) {
 	number := sendNumber{s.GetPartition(), s.GetSequence()}
 	c.sent = append(c.sent, number)
-	if c.newSends == nil {
-		c.newSends = map[sendNumber]newSend{}
-	}
-	c.newSends[number] = newSend{from, s}
+	c.group.newSends[sendID{c.space, number}] = newSend{from, s}
 }
 
 // delivered removes delivered sends. It deletes their rows one by one: many range deletions are expensive in Pebble's memory.
 func (c *changes) delivered(d *messages.Delivered) {
 	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
-		number := sendNumber{d.GetPartition(), n}
-		if _, unwritten := c.newSends[number]; unwritten {
-			delete(c.newSends, number)
-		} else {
-			c.ops.remove(rows.SendKey(c.space, number.to, n))
+		unwritten := len(c.group.newSends)
+		delete(c.group.newSends, sendID{c.space, sendNumber{d.GetPartition(), n}})
+		if len(c.group.newSends) == unwritten {
+			c.ops.remove(rows.SendKey(c.space, d.GetPartition(), n))
 		}
 	}
 }
@@ -55,7 +57,7 @@ func (c *changes) finishSends() {
 	slices.SortFunc(c.sent, sendNumber.compare)
 	c.sent = slices.Compact(c.sent) // a restore may repeat a number
 	for _, number := range c.sent {
-		if s, undelivered := c.newSends[number]; undelivered {
+		if s, undelivered := c.group.newSends[sendID{c.space, number}]; undelivered {
 			c.ops.create(rows.PutMessage(rows.SendKey(c.space, number.to, number.sequence), SendOf(s.from, s.send)))
 		}
 	}
@@ -63,7 +65,6 @@ func (c *changes) finishSends() {
 	if c.pt.Offset == 0 {
 		c.next.LastSends = c.pt.lastSends.messages()
 	}
-	c.sent, c.newSends = nil, nil
 }
 
 // SendOf is a send with its sender, as it is stored.

@@ -67,6 +67,7 @@ func (g *groupChanges) passSessions(sweep bool, limit int, budget *shared.Budget
 			continue
 		}
 		c = g.of(uint32(p.offset))
+		c.settleArrivals()
 		from, to := rows.SessionSpan(c.space)
 		if p.from != nil {
 			from = p.from

@@ -12,7 +12,7 @@ import (
 // between two writes of rows, and reading their rows would cost more than the turns. So the master marks a turn whose
 // answer is all that its session has. A replica encodes that row at once, and decodes it only if it changes in another way.
 //
-// A session is in changes.sessions or in changes.soleAnswers, never in both.
+// A session is in changes.sessions or in changes.soleAnswers, never in both. Most answers to sends wait in changes.arrivals.
 
 // soleAnswer is the memory that replaceSession reuses.
 type soleAnswer struct {
@@ -28,13 +28,16 @@ func (c *changes) replaceSession(t *messages.Turn, index uint64) {
 	a := s.addAs(&sole.answer, t, c.group.sessionTime(), index, InlineReplyMax(&c.env.Cfg.Limits))
 	sole.row.Touched, sole.row.LowWater = s.Touched, s.LowWater
 	sole.row.Answers = append(sole.row.Answers[:0], a.fill(&sole.stored))
-	value := rows.PutMessage(nil, &sole.row).Value
+	c.setSoleAnswer(s.Client, rows.PutMessage(nil, &sole.row).Value)
+}
 
+// setSoleAnswer replaces a session with an encoded row.
+func (c *changes) setSoleAnswer(client string, value []byte) {
 	known := len(c.sessions) + len(c.soleAnswers)
-	c.soleAnswers[s.Client] = value
+	c.soleAnswers[client] = value
 	c.lastSession = nil
-	delete(c.sessions, s.Client)
-	delete(c.lostSessions, s.Client)
+	delete(c.sessions, client)
+	delete(c.lostSessions, client)
 	if len(c.sessions)+len(c.soleAnswers) > known {
 		c.group.patched += sessionOverhead + len(value)
 	}
@@ -58,6 +61,7 @@ func (c *changes) decodeSession(client string) {
 
 // decodeSessions precedes a visit of all changed sessions.
 func (c *changes) decodeSessions() {
+	c.settleArrivals()
 	for client := range c.soleAnswers {
 		c.decodeSession(client)
 	}

@@ -21,7 +21,7 @@ func eraseOf(key string) *messages.Call {
 }
 
 func TestSendsBeyondTheirMemoryArriveOnce(t *testing.T) {
-	const oneStream, itsNumbers = 3 << 10, 64
+	const oneStream = 3 << 10
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.IntRange(1, 16<<10).Draw(t, "limit")
 		f := newFixture(t, shared.Limits{SendBytes: limit, ScanRows: 3, TellTicks: 1})

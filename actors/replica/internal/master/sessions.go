@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -77,13 +78,17 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	if err != nil {
 		return &session{unreadable: err}
 	}
+	if stored == nil && rows.IsSendSession(string(client)) {
+		ss.state.MissedStream(pt)
+	}
 	s = &session{offset: offset}
 	// The row outlasts its session until a sweep, so its age decides.
 	if stored == nil || (!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL) {
 		s.replacesReply = stored != nil && stored.HasReplyApart()
-		stored = apply.NewSession(string(client))
+		s.Session = *apply.NewSession(string(client))
+	} else {
+		s.Session = *stored
 	}
-	s.Session = *stored
 	ss.byID[sessionID{offset, s.Client}] = s
 	ss.fresh = append(ss.fresh, s)
 	ss.weigh(s)

@@ -172,3 +172,26 @@ func TestRejectionCountsAsKeptAlthoughItsReplyWasDropped(t *testing.T) {
 	wantExactly(t, "code", got.GetCode(), actors.CodeRejected)
 	wantExactly(t, "dropped", got.GetReplyDropped(), false)
 }
+
+func TestFirstSendsOfStreamsLoadTheFilter(t *testing.T) {
+	p := newProbe(t)
+	store := &sessionReads{Store: p.env.Cfg.Store}
+	p.env.Cfg.Store = store
+	for source := range uint64(100) {
+		p.sessions.get(p.partition(), rows.SendSession(source))
+	}
+	p.want("reads of sessions", store.count, "4")
+}
+
+// sessionReads counts the reads of sessions.
+type sessionReads struct {
+	rows.Store
+	count int
+}
+
+func (s *sessionReads) Get(key []byte) ([]byte, bool, error) {
+	if rows.IsSession(rows.RelativeKey(key)) {
+		s.count++
+	}
+	return s.Store.Get(key)
+}
