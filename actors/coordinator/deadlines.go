@@ -12,6 +12,9 @@ import (
 
 // onTick advances the time: it expires deadlines and ends back-offs.
 func (c *coordinator) onTick(m *call.Tick) {
+	if m.Number < c.tick {
+		return // it was on its way from another loop when the coordinator started
+	}
 	first := c.now == 0
 	c.now, c.tick = m.Now, m.Number
 	if first {

@@ -16,9 +16,8 @@ import (
 
 // coordinators are this node's coordinators, one for each partition that got a request.
 type coordinators struct {
-	// pids holds the coordinators by partition; nil: not spawned yet. Node.Submit reads it from any goroutine,
-	// so the slice is replaced, never changed.
-	pids *atomic.Pointer[[]*actor.PID]
+	// pids is replaced when the ring grows. Node.Submit reads it from any goroutine.
+	pids *atomic.Pointer[coordinatorPIDs]
 	// idle marks the coordinators that need no ticks, by partition. Only its loop uses an element.
 	idle []bool
 	// template is the part of the configuration that all coordinators share.
@@ -29,45 +28,64 @@ type coordinators struct {
 	rng      *rand.Rand
 }
 
-func (c *coordinators) all() []*actor.PID { return *c.pids.Load() }
+// coordinatorPIDs holds the coordinators by partition; nil: not spawned yet.
+type coordinatorPIDs []atomic.Pointer[actor.PID]
+
+// of returns the coordinator of a partition; nil if there is none.
+func (pids coordinatorPIDs) of(p uint64) *actor.PID {
+	if p >= uint64(len(pids)) {
+		return nil
+	}
+	return pids[p].Load()
+}
+
+// spawned yields the partitions that have a coordinator, in order.
+func (c *coordinators) spawned(yield func(uint64, *actor.PID) bool) {
+	pids := *c.pids.Load()
+	for p := range pids {
+		if pid := pids[p].Load(); pid != nil && !yield(uint64(p), pid) {
+			return
+		}
+	}
+}
 
 // grow makes room for the coordinators of the given number of partitions.
 func (c *coordinators) grow(partitions int) {
-	if pids := c.all(); len(pids) < partitions {
-		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)
-		c.pids.Store(&pids)
-		c.idle = make([]bool, partitions)
+	if len(*c.pids.Load()) >= partitions {
+		return
 	}
+	pids := make(coordinatorPIDs, partitions)
+	for p, pid := range c.spawned {
+		pids[p].Store(pid)
+	}
+	c.pids.Store(&pids)
+	c.idle = make([]bool, partitions)
 }
 
 // count returns the number of coordinators that were spawned.
 func (c *coordinators) count() (n int) {
-	for _, pid := range c.all() {
-		if pid != nil {
-			n++
-		}
+	for range c.spawned {
+		n++
 	}
 	return n
 }
 
 // send sends a message to the coordinator of a partition, if it has one.
 func (c *coordinators) send(ctx actor.Context, p uint64, m any) {
-	if pids := c.all(); p < uint64(len(pids)) && pids[p] != nil {
-		ctx.Send(pids[p], m)
+	if pid := c.pids.Load().of(p); pid != nil {
+		ctx.Send(pid, m)
 	}
 }
 
 func (c *coordinators) sendAll(ctx actor.Context, m any) {
-	for _, pid := range c.all() {
-		if pid != nil {
-			ctx.Send(pid, m)
-		}
+	for _, pid := range c.spawned {
+		ctx.Send(pid, m)
 	}
 }
 
 // tick sends a tick to the coordinators that have requests.
 func (c *coordinators) tick(root *actor.RootContext, m *call.Tick) {
-	pids := c.all()
+	pids := *c.pids.Load()
 	idle, loops := c.idle, c.children.loops
 	for end := 0; end < len(pids); {
 		first := end
@@ -77,8 +95,8 @@ func (c *coordinators) tick(root *actor.RootContext, m *call.Tick) {
 		}
 		own := pids[first:end]
 		send := func() {
-			for i, pid := range own {
-				if pid != nil && !idle[first+i] {
+			for i := range own {
+				if pid := own[i].Load(); pid != nil && !idle[first+i] {
 					root.Send(pid, m)
 				}
 			}
@@ -93,19 +111,15 @@ func (c *coordinators) tick(root *actor.RootContext, m *call.Tick) {
 
 // route spawns the coordinator of a partition at its first request.
 func (c *coordinators) route(ctx actor.Context, m *routedCall) {
-	pids := c.all()
+	pids := *c.pids.Load()
 	if m.partition >= uint64(len(pids)) {
 		m.req.Finish(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the ring has changed; retry"})
 		return
 	}
-	if pids[m.partition] == nil {
-		pids = slices.Clone(pids)
-		pids[m.partition] = c.spawn(ctx, m.partition)
-		c.pids.Store(&pids)
+	if pids.of(m.partition) == nil {
+		pids[m.partition].Store(c.spawn(ctx, m.partition))
 	}
-	if pids[m.partition] != nil {
-		ctx.Send(pids[m.partition], m.req)
-	}
+	c.send(ctx, m.partition, m.req)
 }
 
 func (c *coordinators) spawn(ctx actor.Context, p uint64) *actor.PID {
@@ -137,12 +151,9 @@ func (c *coordinators) update(ctx actor.Context, pid *actor.PID, p uint64) {
 // sendNewlyUnreachable informs coordinators of unreachable nodes that the table has added to a
 // partition. A coordinator that started after such a node's link broke does not know about it.
 func (c *coordinators) sendNewlyUnreachable(ctx actor.Context, before *messages.Table) {
-	for p, pid := range c.all() {
-		if pid == nil {
-			continue
-		}
-		old := nodesOf(ring.AssignmentOf(before, uint64(p)))
-		for _, node := range nodesOf(ring.AssignmentOf(c.view.table, uint64(p))) {
+	for p, pid := range c.spawned {
+		old := nodesOf(ring.AssignmentOf(before, p))
+		for _, node := range nodesOf(ring.AssignmentOf(c.view.table, p)) {
 			if node != c.view.nodeID && !c.view.up[node] && !slices.Contains(old, node) {
 				ctx.Send(pid, &call.PeerChanged{Node: node})
 			}
@@ -152,20 +163,15 @@ func (c *coordinators) sendNewlyUnreachable(ctx actor.Context, before *messages.
 
 // stop stops each coordinator after the requests in its mailbox.
 func (c *coordinators) stop(ctx actor.Context) {
-	for _, pid := range c.all() {
-		if pid != nil {
-			ctx.Poison(pid)
-		}
+	for _, pid := range c.spawned {
+		ctx.Poison(pid)
 	}
 }
 
 // running reports whether any coordinator still runs.
 func (c *coordinators) running() bool {
-	for p, pid := range c.all() {
-		if pid == nil {
-			continue
-		}
-		if _, alive := c.children.PID(coordinator.Name(uint64(p))); alive {
+	for p := range c.spawned {
+		if _, alive := c.children.PID(coordinator.Name(p)); alive {
 			return true
 		}
 	}

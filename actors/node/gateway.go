@@ -28,7 +28,7 @@ type gateway struct {
 	// The root actor replaces these as a whole. lost is ring.Lost of table.
 	route        atomic.Pointer[messages.Route]
 	table        atomic.Pointer[messages.Table]
-	coordinators atomic.Pointer[[]*actor.PID]
+	coordinators atomic.Pointer[coordinatorPIDs]
 	lost         atomic.Pointer[[]uint64]
 
 	// ticks counts the elapsed intervals.
@@ -47,7 +47,7 @@ func newGateway(cfg Config) *gateway {
 		}
 	}
 	g.route.Store(&messages.Route{NodeId: cfg.Self.GetNodeId()})
-	g.coordinators.Store(&[]*actor.PID{})
+	g.coordinators.Store(&coordinatorPIDs{})
 	return g
 }
 
@@ -86,8 +86,8 @@ func (g *gateway) submit(c *messages.Call, done func(*messages.Reply)) {
 	}
 	g.noteCall()
 	// A coordinator on an idle node has an old time, so the root actor updates it first.
-	if pids := *g.coordinators.Load(); p < uint64(len(pids)) && pids[p] != nil && !g.idle.Load() {
-		g.root.Send(pids[p], req)
+	if pid := g.coordinators.Load().of(p); pid != nil && !g.idle.Load() {
+		g.root.Send(pid, req)
 		return
 	}
 	g.send(&routedCall{partition: p, req: req})
