@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"testing"
 	"time"
 
@@ -148,6 +149,7 @@ var backlogCases = []backlogCase{
 			}
 		},
 	},
+	{name: "members of one actor", fill: joinEach(math.MaxInt), release: endLease},
 	{name: "members of many actors", fill: joinEach(10), release: endLease, page: 6000}, // a window of timers
 	{
 		name: "events", small: 1000, page: 10_100, // those that one write of rows removes
