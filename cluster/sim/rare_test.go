@@ -39,6 +39,7 @@ var rare = []struct {
 	{stageFrequentFaults, []string{
 		machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
+	{stageCancelDuringLoad, []string{"a turn waited until tasks were loaded"}},
 	{stageFullDisks, []string{"a write was refused for a full disk"}},
 	{stageGaps, []string{probeGap}},
 	{mirrored, []string{"the backlog of a feed was discarded"}},

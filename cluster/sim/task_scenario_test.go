@@ -216,6 +216,36 @@ func TestStoppedTasksPassTheChecks(t *testing.T) {
 	})
 }
 
+// stageCancelDuringLoad replaces, cancels and stops waiting tasks while new masters read them, two at a time.
+func stageCancelDuringLoad(seed uint64) (Config, func(w *World)) {
+	const patients = 60
+	cfg := Config{Seed: seed, Partitions: 1}
+	cfg.Behaviors = []*actors.Behavior{patient(func(context.Context) error { return errors.New("busy") })}
+	cfg.Limits.ScanRows = 2
+	call := func(c *Client, i int, method string) {
+		// The checks of the log judge the outcome.
+		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: fmt.Sprint(i)}, Method: method})
+	}
+	return cfg, func(w *World) {
+		w.Sleep(3 * time.Second)
+		c := w.Client()
+		for range 3 {
+			for i := range patients {
+				call(c, i, "Begin")
+			}
+			w.Sleep(3 * time.Second)
+			master := w.MasterOf(1)
+			w.Crash(master)
+			for i := range patients / 2 {
+				w.Go(func(c *Client) { call(c, patients-1-i/2, []string{"Begin", "Stop", "Halt"}[c.rng.IntN(3)]) })
+			}
+			w.Sleep(6 * time.Second)
+			w.Start(master)
+			w.Sleep(3 * time.Second)
+		}
+	}
+}
+
 // A retry is due by the cluster's clock, like a timer. The checks run no attempt of their own, which a
 // fake would count.
 func TestRetryFollowsTheClock(t *testing.T) {
