@@ -34,6 +34,18 @@ func (pt *Partition) LastSend(to uint64) uint64 {
 	return pt.lastSends[i].sequence
 }
 
+// HasSent reports whether the partition has any stream as of Base.
+func (pt *Partition) HasSent() bool { return len(pt.lastSends) > 0 }
+
+// SentTo yields the receiving partitions of those streams.
+func (pt *Partition) SentTo(yield func(uint64) bool) {
+	for _, n := range pt.lastSends {
+		if !yield(n.to) {
+			return
+		}
+	}
+}
+
 // Standalone returns the applied row that the partition would have in a group of its own. group must be as new as Base.
 func (pt *Partition) Standalone(group *messages.AppliedRow) *messages.AppliedRow {
 	row := rows.Standalone(group, pt.Base)

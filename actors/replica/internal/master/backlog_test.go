@@ -245,7 +245,7 @@ func TestWaitingSendsLeaveTheirRequestsInTheRows(t *testing.T) {
 	} {
 		restart()
 		a.ticks(10)
-		a.outbox.EachStored(func(s *messages.Send) {
+		a.outbox.EachStored(0, func(s *messages.Send) {
 			if proto.Size(s) > 100 {
 				t.Errorf("a waiting send takes %d bytes", proto.Size(s))
 			}

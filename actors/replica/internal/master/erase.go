@@ -69,8 +69,10 @@ func (m *Master) erasedSender(id actors.ActorID) actors.ActorID {
 // has by then. No later entry may be proposed yet.
 func (m *Master) completeErasures(b *batch) {
 	newest := map[actors.ActorID]map[uint64]uint64{} // by receiving partition
+	offsets := map[uint32]bool{}
 	for _, t := range b.entry.GetTurns() {
 		if t.Erasure != nil {
+			offsets[t.GetOffset()] = true
 			newest[m.erasedSender(actorOf(t))] = maps.Collect(m.outbox.NewestInTails(t.GetOffset(), actorOf(t)))
 		}
 	}
@@ -79,7 +81,9 @@ func (m *Master) completeErasures(b *batch) {
 			to[s.GetPartition()] = max(to[s.GetPartition()], s.GetSequence())
 		}
 	}
-	m.outbox.EachStored(func(s *messages.Send) { note(actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}, s) })
+	for offset := range offsets {
+		m.outbox.EachStored(offset, func(s *messages.Send) { note(actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}, s) })
+	}
 	// The outbox learns of sends only at their commit.
 	for _, uncommitted := range append(slices.Clip(m.pipeline.inFlight), b) {
 		for _, t := range uncommitted.entry.GetTurns() {

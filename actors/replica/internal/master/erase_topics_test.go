@@ -48,7 +48,7 @@ func (r *rooms) storeTopic(name string, state []byte) {
 
 // topicsThatErase returns the receivers of the undelivered protocol.TopicErase sends.
 func (r *rooms) topicsThatErase() (names []string) {
-	r.outbox.EachStored(func(s *messages.Send) {
+	r.outbox.EachStored(0, func(s *messages.Send) {
 		if s.GetMethod() == protocol.TopicErase && s.GetSequence() != 0 {
 			names = append(names, s.GetKey())
 		}

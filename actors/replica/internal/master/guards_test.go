@@ -192,7 +192,9 @@ func (c guardCell) queueSend(sequence uint64) {
 
 func (c guardCell) sendWindow() bool {
 	c.env.Cfg.Limits.SendWindow = 1
-	c.queueSend(1)
+	earlier := &messages.Send{Partition: 1, Sequence: 1, Kind: c.act.ID.Kind, Key: "a", Method: "Add"}
+	c.outbox.Committed(&messages.Turn{Kind: "counter", Key: "b", Sends: []*messages.Send{earlier}}, 1)
+	c.outbox.Pump()
 	c.inNetwork[0].Done(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
 	c.passes()
 	c.queueSend(2)

@@ -57,10 +57,12 @@ func (m *Master) load() {
 
 // replay reads the pending work from the rows, and then adds the effects of the later committed entries.
 func (m *Master) replay() (err error) {
-	m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.outbox.ReplayRemovals(e) })
+	if err := m.outbox.Load(); err != nil {
+		return err
+	}
 	for _, pt := range m.state.Partitions() {
 		m.tasks.Load(pt)
-		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
+		if err := cmp.Or(m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
 			return err
 		}
 		if err := m.checkReadable(pt); err != nil {
@@ -73,9 +75,6 @@ func (m *Master) replay() (err error) {
 			if err == nil && m.state.Serves(t.GetOffset()) {
 				err = m.replayTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
 			}
-		}
-		if err == nil {
-			err = m.outbox.Replay(e, index)
 		}
 	})
 	if err != nil {

@@ -208,7 +208,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
-			_ = rc.outbox.Replay(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64) // only deliveries can fail
+			rc.outbox.Committed(e, math.MaxUint64)
 		} else {
 			rc.outbox.Recorded(e)
 		}

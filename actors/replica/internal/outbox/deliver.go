@@ -2,8 +2,6 @@ package outbox
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -31,9 +29,10 @@ const (
 
 // Pump delivers the sends that are ready, as far as the node's throttle allows.
 func (o *Outbox) Pump() {
-	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled)+len(o.loanQueue) == 0 {
+	if o.env.Cfg.Submit == nil {
 		return
 	}
+	o.continueLoad()
 	o.pumpReady()
 	if o.lend() {
 		o.pumpReady()
@@ -42,42 +41,51 @@ func (o *Outbox) Pump() {
 }
 
 func (o *Outbox) pumpReady() {
-	for _, p := range sortedStreams(o.ready) {
-		if st := o.streams[p]; st != nil && !st.throttled {
-			// A stream must not take the slots that others already wait for. Unthrottled sends take none.
-			st.throttled = (len(o.throttled) > 0 && o.unthrottled == 0) || !o.pump(st)
-			if st.throttled {
-				o.throttled = append(o.throttled, st)
-			}
+	o.ready.drain(func(st *stream) {
+		if o.throttled.has(st) {
+			return
 		}
-	}
-	clear(o.ready)
-	for len(o.throttled) > 0 {
-		st := o.throttled[0]
+		// A stream must not take the slots that others already wait for. Unthrottled sends take none.
+		if (o.throttled.len() > 0 && o.unthrottled == 0) || !o.pump(st) {
+			o.throttled.push(st)
+		}
+	})
+	for o.throttled.len() > 0 {
+		st := o.throttled.streams[0]
 		before := st.inFlight
-		st.throttled = !o.pump(st)
-		if st.throttled && st.inFlight == before {
+		finished := o.pump(st)
+		if !finished && st.inFlight == before {
 			break // it stays the first
 		}
-		o.throttled[0], o.throttled = nil, o.throttled[1:]
-		if st.throttled {
-			o.throttled = append(o.throttled, st)
+		o.throttled.pop()
+		if !finished {
+			o.throttled.push(st)
 		}
 	}
 }
 
-// pump delivers the ready sends of a stream. It returns false if the quota ran out first.
+// pump refills a stream, and delivers its ready sends. It returns false if the quota ran out first.
 func (o *Outbox) pump(st *stream) bool {
-	if err := o.refill(st); err != nil && !rows.IsDamage(err) { // after damage, a later tick reads them
-		panic(fmt.Errorf("group %d: read undelivered sends: %w", o.env.Group, err))
+	if err := o.refill(st); err != nil {
+		o.wakeSoon(st)
+		o.checkRead(err)
 	}
-	if st.paused > o.env.Tick {
-		return true
-	}
-	if len(st.sends) == 0 {
+	switch {
+	case o.waitsUntil(st, st.paused):
+	case len(st.sends) == 0:
 		o.awaitLoan(st)
-		return true
+	case !o.deliverWindow(st):
+		return false
 	}
+	o.repayIfStalled(st)
+	if len(st.sends) > 0 && o.tailIsInWindow(st) {
+		o.roomQueue.push(st)
+	}
+	return true
+}
+
+// deliverWindow is pump for the sends in memory.
+func (o *Outbox) deliverWindow(st *stream) bool {
 	o.takeBackBlockers(st)
 	o.recallBlocker(st)
 	inWindow := st.sends
@@ -132,12 +140,12 @@ func (o *Outbox) exemptFromWindow(st *stream, s *outgoingSend) {
 
 // mayDeliver reports whether a send may be tried now.
 func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
-	due := !s.inFlight && !s.delivered && s.retryAt <= o.env.Tick
-	if !due || o.env.Fails("replica.holdSend") {
+	if s.inFlight || s.delivered || s.waitsForPredecessor() || o.waitsUntil(st, s.retryAt) {
 		return false
 	}
-	if (s.waits || s.failure != nil) && s.hasPredecessor() {
-		return false // the receiver would refuse it
+	if o.env.Fails("replica.holdSend") {
+		o.wakeSoon(st)
+		return false
 	}
 	if s.followsSender && st.waitsForSender(s) {
 		return false
@@ -145,27 +153,16 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	to := st.destinationOf(s)
 	limits := &o.env.Cfg.Limits
 	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
+		o.wakeSoon(st)
 		return false // a receiver that does not answer would bring its whole backlog into memory
 	}
-	endsAtOnce := s.backsOff || (s.recalled && s == st.sends[0])
-	if endsAtOnce && o.pausedReceivers[to] > o.env.Tick {
-		return st.inFlight < limits.SendWindow // it ends without its actor
+	if st.inFlight >= limits.SendWindow {
+		return false
 	}
-	return o.pausedReceivers[to] <= o.env.Tick && o.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
-}
-
-// Tick checks all streams again: a pause may have ended.
-func (o *Outbox) Tick() {
-	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
-	o.topics.checkRedeliveries(len(o.throttled) > 0, o.delays)
-	o.checkErasures()
-	for p, st := range o.streams {
-		// Pump finds the streams that wait for the throttle or a loan in their own queues.
-		mayLoad := st.tail != nil && !st.awaitsLoan && st.paused <= o.env.Tick
-		if !st.throttled && (len(st.sends) > 0 || mayLoad) {
-			o.ready[p] = true
-		}
+	if o.waitsUntil(st, o.pausedReceivers[to]) {
+		return s.backsOff || (s.recalled && s == st.sends[0]) // these end without their actor
 	}
+	return o.inFlightTo[to] < limits.SendsToOne
 }
 
 // deliver makes one attempt.
@@ -178,6 +175,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	if err != nil && !s.failure.Discarding() { // a discard needs no payload, so it can end a damaged send
 		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
 		o.settleLoan(st, s.retryAt)
+		o.wakeSoon(st)
 		return
 	}
 	attempt.correlationID = send.GetCorrelationId()
@@ -192,7 +190,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	c := o.callOf(st, s, send)
 	if o.env.Planted("outbox-dropped") {
 		o.markDelivered(st, s)
-		o.noteDelivered(st.id)
+		o.noteDelivered(st)
 	}
 	o.env.Cfg.Submit(c, func(reply *messages.Reply) {
 		attempt.reply = reply
@@ -201,7 +199,8 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 }
 
 func (o *Outbox) countInFlight(st *stream, s *outgoingSend) {
-	s.inFlight = true
+	o.attempts++
+	s.inFlight, s.startedAs = true, o.attempts
 	st.inFlight++
 	o.inFlightTo[st.destinationOf(s)]++
 }
@@ -286,7 +285,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 	to := st.destinationOf(s)
 	s.inFlight = false
 	st.inFlight--
-	o.ready[st.id] = true
+	o.ready.push(st)
 	o.inFlightTo[to]--
 	if o.inFlightTo[to] <= 0 {
 		delete(o.inFlightTo, to)
@@ -309,10 +308,10 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 		o.failing.Ended(s.failure, s.discard)
 		o.markDelivered(st, s)
 		o.trim(st)
-		o.noteDelivered(st.id)
+		o.noteDelivered(st)
 	case messages.Code_CODE_TOO_EARLY:
 		o.env.Reached("a send overtook its predecessor")
-		s.waits = true
+		s.refusedAt = o.attempts
 	case messages.Code_CODE_OVERLOADED:
 		if reply.GetTerm() == 0 {
 			st.paused = o.env.Tick + busyTicks // it did not reach the receiver's master

@@ -45,11 +45,9 @@ func (o *Outbox) checkErasures() {
 	for _, pt := range o.state.Partitions() {
 		// The stored summary is cheap to read, but lacks the reports of the newest entries.
 		if len(o.removalsFor(pt.Offset, pt.Base.GetErasures())) > 0 {
+			o.noteReport()
 			o.removals = append(o.removals, o.removalsFor(pt.Offset, o.state.Erasures(pt))...)
 		}
-	}
-	for _, d := range o.removals {
-		o.noteDelivered(streamID{d.GetOffset(), d.GetPartition()})
 	}
 }
 
@@ -60,19 +58,36 @@ func (o *Outbox) removalsFor(offset uint32, erasures *messages.Erasures) (report
 		awaited[e.GetPartition()] = max(awaited[e.GetPartition()], e.GetSequence())
 	}
 	bySender := map[streamID]map[uint32][]*outgoingSend{}
+	inTails := map[streamID]map[uint32]bool{}
 	for _, e := range erasures.GetSends() {
 		id := streamID{offset, e.GetPartition()}
-		if st := o.streams[id]; st != nil {
-			if st.tail != nil && st.tail.next <= e.GetSequence() {
-				continue // the senders in a tail are unknown
-			}
-			if bySender[id] == nil {
-				bySender[id] = st.bySender(awaited[id.to])
-			}
+		st := o.stream(id)
+		// Sends on credit may return to their rows, and then need them.
+		if o.search.mayFind(id) || (st != nil && st.creditBytes > 0) {
+			continue
 		}
-		reports = append(reports, removalsOf(id, e, bySender[id][e.GetSender()])...)
+		if st != nil && bySender[id] == nil {
+			bySender[id] = st.bySender(awaited[id.to])
+			inTails[id] = st.tail.tags()
+		}
+		inTail := st != nil && st.tail != nil && st.tail.next <= e.GetSequence() && (!st.tail.knowsSenders() || inTails[id][e.GetSender()])
+		if !inTail {
+			reports = append(reports, removalsOf(id, e, bySender[id][e.GetSender()])...)
+		}
 	}
 	return reports
+}
+
+// tags returns the tags that match the senders in a tail, if the tail knows them all. t may be nil.
+func (t *tail) tags() map[uint32]bool {
+	if t == nil || !t.knowsSenders() {
+		return nil
+	}
+	tags := map[uint32]bool{anySender: true}
+	for id := range t.senders {
+		tags[SenderTag(id)] = true
+	}
+	return tags
 }
 
 // bySender groups the sends in memory by their tags, at least up to a number.
@@ -108,11 +123,13 @@ func removalsOf(id streamID, e *messages.ErasedSend, sends []*outgoingSend) (rep
 	return append(reports, report(e.GetSequence()+1, e.GetSequence()))
 }
 
-// ReplayRemovals takes each entry that is committed and not in the rows, before Load.
-func (o *Outbox) ReplayRemovals(e *messages.Entry) {
-	for _, d := range e.GetDelivered() {
-		for n := d.GetFrom(); d.OnlySender != nil && n <= d.GetSequence(); n++ {
-			o.removed[sendID{streamID{d.GetOffset(), d.GetPartition()}, n}] = true
+// wakeForErasures makes the streams ready that erasures wait for, so that topics take back their failing messages.
+func (o *Outbox) wakeForErasures() {
+	for _, pt := range o.state.Partitions() {
+		for _, e := range pt.Base.GetErasures().GetSends() {
+			if st := o.stream(streamID{pt.Offset, e.GetPartition()}); st != nil && st.hasMessages {
+				o.wakeSoon(st)
+			}
 		}
 	}
 }

@@ -18,7 +18,7 @@ const sendPauseMax = 512
 func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	o.env.Wake()
 	if s.hasPredecessor() {
-		s.waits = true
+		s.refusedAt = o.attempts
 		return
 	}
 	s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND
@@ -75,7 +75,10 @@ func (o *Outbox) setFailure(st *stream, s *outgoingSend, f *failing.Record) {
 	s.weight += failureBytes
 	o.charge(st, failureBytes)
 	s.failure = f
-	s.failure.RetryNow = func() { s.retryAt, s.pausedUntil = 0, 0 }
+	s.failure.RetryNow = func() {
+		s.retryAt, s.pausedUntil = 0, 0
+		o.wakeSoon(st)
+	}
 	s.failure.Behind = func() []*failing.Record {
 		var later []*failing.Record
 		for next := o.last[s.pair()]; next != nil && next != s; next = next.after {

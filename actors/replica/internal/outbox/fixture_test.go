@@ -87,16 +87,9 @@ func (f *fixture) must(err error) {
 
 func (f *fixture) load() {
 	f.Outbox = New(f.env, f.state, failing.NewList(f.env, f.state, f.answerOperator))
-	f.state.EachWaiting(func(e *messages.Entry, _ uint64) { f.ReplayRemovals(e) })
-	report := func(err error) {
-		if err != nil {
-			f.event("cannot load")
-		}
+	if f.Load() != nil {
+		f.event("cannot load")
 	}
-	for _, pt := range f.state.Partitions() {
-		report(f.Load(pt))
-	}
-	f.state.EachWaiting(func(e *messages.Entry, index uint64) { report(f.Replay(e, index)) })
 	f.env.Wake()
 }
 
@@ -122,6 +115,7 @@ func (f *fixture) receive(ctx actor.Context) {
 func (f *fixture) settle() {
 	f.env.Cfg.Loop.Drain(nil)
 	f.env.Throttle.PassEnded(0)
+	f.env.Scans.PassEnded()
 }
 
 func (f *fixture) tick() {
@@ -180,7 +174,7 @@ func (f *fixture) submit(c *messages.Call, done func(*messages.Reply)) {
 	}
 	name := nameOf(got)
 	source := partitionOf("", d.GetFromKey())
-	lowWater := f.streams[streamID{offsetOf(d.GetFromKey()), got.GetPartition()}].done + 1
+	lowWater := f.stream(streamID{offsetOf(d.GetFromKey()), got.GetPartition()}).done + 1
 	id := &messages.RequestID{Client: rows.SendSession(source), Sequence: d.GetSequence(), LowWater: lowWater}
 	if !proto.Equal(c.GetRequest(), id) || d.GetLowWater() != lowWater || d.GetSource() != source {
 		f.t.Errorf("%s has the wrong numbers: %v", name, c)
@@ -270,14 +264,16 @@ func (f *fixture) require(holds bool, invariant string) {
 // checkInvariants computes each count and index again from the sends.
 func (f *fixture) checkInvariants() {
 	waiting, inFlightTo, last := map[actors.ActorID]int{}, map[destination]int{}, map[pair]*outgoingSend{}
-	var count, loaded, loans int
-	for _, st := range f.streams {
-		var undelivered, inFlight, rejected int
+	var count, streams, loaded, loans, senders, onCredit, streamsOnCredit int
+	byPartition := make([]int, len(f.partitions))
+	for st := range f.allStreams {
+		var undelivered, inFlight, rejected, creditBytes int
 		bytes := streamBytes
 		for _, s := range st.sends {
 			f.require(s.send.GetPartition() == st.id.to, "a send is in the stream to its partition")
 			bytes += s.weight
 			rejected += s.rejected
+			creditBytes += s.creditBytes
 			if s.inFlight {
 				inFlight++
 				inFlightTo[st.destinationOf(s)]++
@@ -291,25 +287,40 @@ func (f *fixture) checkInvariants() {
 		}
 		if t := st.tail; t != nil {
 			undelivered += t.count
-			bytes += min(len(t.senders), 1) * sendersBytes
+			senders += min(len(t.senders), 1) * sendersBytes
 			for id, n := range t.senders {
 				waiting[id] += n
-				bytes += senderBytes + len(id.Key)
+				senders += senderBytes + len(id.Key)
 			}
 			f.require(len(t.unwritten) == 0 || t.unwritten[0].index > f.state.Stored, "a tail drops its written sends")
+			f.require(len(t.unwritten) == 0 || f.unwritten.has(st), "a write of rows finds the unwritten sends")
+			f.require(t.inherited == nil || f.uncounted.has(st), "an inheritance gets counted")
 		}
 		if st.borrows {
 			loans++
 		}
 		count += undelivered
+		byPartition[st.id.from] += undelivered
+		streams++
+		onCredit += creditBytes
+		streamsOnCredit += min(creditBytes, 1)
 		loaded += min(len(st.sends), 1)
-		f.require(st.undelivered == uint64(undelivered) && st.inFlight == inFlight, "a stream counts its sends")
-		f.require(st.bytes == bytes && st.rejected == rejected, "a stream counts its bytes")
+		f.require(st.inFlight == inFlight, "a stream counts its sends")
+		f.require(st.bytes == bytes && st.rejected == rejected && st.creditBytes == creditBytes, "a stream counts its bytes")
 		f.require(len(st.sends) == 0 || st.done < st.sends[0].send.GetSequence(), "the low-water mark passes no open send")
 		f.require(len(st.exempt) == 0 || slices.Contains(st.sends, st.exempt[0]), "exempt sends are in memory")
-		f.require(listedOnceIf(st.throttled, f.throttled, st) && listedOnceIf(st.awaitsLoan, f.loanQueue, st), "the queues match the flags")
+		for _, q := range f.queues() {
+			i := slices.Index(q.streams, st)
+			f.require(q.has(st) == (i >= 0) && !slices.Contains(q.streams[i+1:], st), "a stream knows its queues, and is in each once")
+		}
 	}
-	f.require(f.count == count && f.loaded == loaded && f.loans == loans, "the outbox counts its sends and streams")
+	for offset, p := range f.partitions {
+		f.require(p.undelivered == byPartition[offset], "the outbox counts by partition")
+	}
+	f.require(f.env.Senders.Load() == senders, "the node counts the memory of senders")
+	f.require(f.env.SendsOnCredit.Load() == onCredit && f.env.StreamsOnCredit.Load() == streamsOnCredit, "the node counts the credit")
+	f.require(f.count == count && f.streamCount == streams, "the outbox counts its sends and streams")
+	f.require(f.loaded == loaded && f.loans == loans, "the outbox counts the streams with memory")
 	f.require(maps.Equal(f.waiting, waiting) && maps.Equal(f.inFlightTo, inFlightTo), "the outbox counts by actor")
 	f.require(maps.Equal(f.last, last), "last has the newest send of each pair")
 	f.require(len(f.topics.checks) == len(f.topics.redeliveries), "each redelivery has a check")
@@ -319,17 +330,10 @@ func (f *fixture) checkInvariants() {
 	for _, k := range f.topics.redeliveries {
 		f.require(f.topics.checks[k.index] == k, "a redelivery knows its place")
 	}
-	for range f.QueuedBefore(f.env.Tick) {
-		break // an iterator that continues would panic
-	}
-	for range f.NewestInTails(0, actorOf("news")) {
-		break
-	}
 }
 
-func listedOnceIf(flag bool, list []*stream, st *stream) bool {
-	i := slices.Index(list, st)
-	return flag == (i >= 0) && !slices.Contains(list[i+1:], st)
+func (f *fixture) queues() []*streamQueue {
+	return []*streamQueue{&f.ready, &f.throttled, &f.loanQueue, &f.roomQueue, &f.unreported, &f.unwritten, &f.uncounted}
 }
 
 // drain lets all attempts succeed, and checks that nothing is lost or left.
@@ -349,12 +353,10 @@ func (f *fixture) drain() {
 	f.checkInvariants()
 	f.events = nil
 	f.operate(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)
-	for _, pt := range f.state.Partitions() {
-		f.must(f.Load(pt))
-	}
+	f.must(f.Load())
 	f.require(len(f.open) == 0, "all sends have arrived")
-	f.require(len(f.events)+len(f.streams) == 0, "no failure, stream or row is left")
-	f.require(len(f.unstored)+len(f.ready) == 0 && f.reread == 0, "no work is left")
+	f.require(len(f.events)+f.streamCount == 0, "no failure, stream or row is left")
+	f.require(len(f.unstored)+f.ready.len() == 0 && f.reread == 0, "no work is left")
 	f.set("others", 0)
 	f.set("redeliveries", 0)
 	f.require(f.env.Sends.Load() == len(f.numbers)*numbersBytes && f.env.Redeliveries.Load() == 0, "only the numbers take memory")

@@ -1,10 +1,6 @@
 package outbox
 
-import (
-	"slices"
-
-	"github.com/ringmaster/ringmaster/internal/backoff"
-)
+import "github.com/ringmaster/ringmaster/internal/backoff"
 
 // There are as many streams as pairs of partitions, so even one send each may not fit into memory. The streams
 // that have it may fail until an operator acts, and must not block the others. So the others take turns: a
@@ -12,23 +8,20 @@ import (
 
 // awaitLoan queues a stream that has no send in memory, if it has any in its tail.
 func (o *Outbox) awaitLoan(st *stream) {
-	if st.borrows { // the row of its first send is damaged
+	if st.borrows { // the row of its first send is damaged, or it has inherited none
 		o.settleLoan(st, 0)
-	} else if st.tail != nil && !st.awaitsLoan {
-		st.awaitsLoan = true
-		o.loanQueue = append(o.loanQueue, st)
+	} else if st.tail != nil {
+		o.loanQueue.push(st)
 	}
 }
 
 // lend gives the free loans to the streams that have waited longest, and reports whether any got one.
 func (o *Outbox) lend() (lent bool) {
-	for len(o.loanQueue) > 0 && o.loans < o.spareStreams() {
-		st := o.loanQueue[0]
-		o.loanQueue[0], o.loanQueue = nil, o.loanQueue[1:]
-		st.awaitsLoan = false
-		if len(st.sends) == 0 && st.tail != nil {
+	for o.loanQueue.len() > 0 && o.loans < o.spareStreams() {
+		if st := o.loanQueue.pop(); len(st.sends) == 0 && st.tail != nil {
 			o.borrow(st)
-			o.ready[st.id], lent = true, true
+			o.ready.push(st)
+			lent = true
 		}
 	}
 	return lent
@@ -60,35 +53,10 @@ func (o *Outbox) settleLoan(st *stream, retryAt uint64) {
 		if s := st.sends[0]; s.givesUp(&o.env.Cfg.Limits) || s.failure.Discarding() {
 			return
 		}
-		o.returnToTail(st)
+		o.returnToTail(st, 0)
+		st.credit = 0
 		st.paused = max(st.paused, retryAt)
 	}
 	st.borrows = false
 	o.loans--
-}
-
-// returnToTail makes the only send that a stream has in memory the first of its tail.
-func (o *Outbox) returnToTail(st *stream) {
-	s := st.sends[0]
-	sequence := s.send.GetSequence()
-	o.unlist(s)
-	o.dropFirst(st)
-	o.failing.Forget(s.failure)
-	if st.tail == nil {
-		st.tail = &tail{newest: sequence}
-	}
-	t := st.tail
-	t.count++
-	t.next = sequence
-	t.kind = s.send.GetKind()
-	t.marked, t.markedAt = max(t.marked, sequence), s.queued
-	t.attempts, t.failures = s.attempts, uint32(s.earlierFailures)
-	if s.failure != nil {
-		t.failures = uint32(s.failure.Failures)
-	}
-	if s.index > o.state.Stored {
-		t.unwritten = slices.Insert(t.unwritten, 0, unwrittenSend{s.send, s.index})
-		o.unstored = slices.DeleteFunc(o.unstored, func(other *outgoingSend) bool { return other == s })
-	}
-	o.countSender(st, senderOf(s.send))
 }

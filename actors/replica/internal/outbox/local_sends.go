@@ -41,7 +41,7 @@ func (o *Outbox) Recorded(t *messages.Turn) {
 
 // HasLocal reports whether StartLocal has anything to try. A backlog goes first.
 func (o *Outbox) HasLocal() bool {
-	return o.localTried < min(len(o.local), localAhead) && len(o.throttled) == 0 && o.env.Writes(feature.LocalSends)
+	return o.localTried < min(len(o.local), localAhead) && o.throttled.len() == 0 && o.env.Writes(feature.LocalSends)
 }
 
 // StartLocal passes the first attempts of uncommitted local sends to their master. The others wait for their commit.
@@ -101,13 +101,19 @@ func (o *Outbox) placeOf(l *localSend, earlier []localSend) (after, lowWater uin
 	toReceiver := o.inFlightTo[to]
 	inStream := 0
 	lowWater = l.send.GetSequence()
-	if st := o.streams[l.id]; st != nil {
+	if o.search.mayFind(l.id) { // the rows may have the predecessor
+		return 0, 0, false
+	}
+	if st := o.stream(l.id); st != nil {
 		if st.tail != nil { // it may have the predecessor
 			return 0, 0, false
 		}
 		lowWater = st.done + 1
 		inStream = len(st.sends)
 		if last := o.last[l.pair]; last != nil {
+			if !last.inFlight { // the receiver would refuse the send
+				return 0, 0, false
+			}
 			after = last.send.GetSequence()
 		}
 	}

@@ -66,7 +66,7 @@ func (o *Outbox) startOfEra(id streamID, newest uint64) uint64 {
 		o.era, _ = o.env.Cfg.ClusterTime()
 	}
 	// Programs below level 5 can't handle a gap between two stored sends.
-	if o.env.Writes(feature.Histories) || (o.state.Base.GetRecoveredIndex() > 0 && o.streams[id] == nil) {
+	if o.env.Writes(feature.Histories) || (o.state.Base.GetRecoveredIndex() > 0 && !o.hasStream(id)) {
 		return history.Skip(newest, o.era)
 	}
 	return newest
@@ -81,7 +81,7 @@ func (o *Outbox) forgetNumbers(count int) {
 		o.numbered = o.numbered[1:]
 		n := o.numbers[id]
 		// Undelivered sends need firstOwn. A stream that leads the clock would skip numbers again each time that it returns.
-		if o.streams[id] != nil || n.newest != o.storedNumber(id) || (n.firstOwn != 0 && n.newest != o.startOfEra(id, n.newest)) {
+		if o.stream(id) != nil || n.newest != o.storedNumber(id) || (n.firstOwn != 0 && n.newest != o.startOfEra(id, n.newest)) {
 			o.numbered = append(o.numbered, id)
 			continue
 		}
@@ -89,6 +89,12 @@ func (o *Outbox) forgetNumbers(count int) {
 		delete(o.numbers, id)
 		o.usage.Add(&o.env.Sends, -numbersBytes)
 	}
+}
+
+// hasStream reports whether a stream may have stored sends.
+func (o *Outbox) hasStream(id streamID) bool {
+	o.findStreams(id.from)
+	return o.stream(id) != nil
 }
 
 // numberReused reports whether the receiver has dropped a send because another history had used its number. A number

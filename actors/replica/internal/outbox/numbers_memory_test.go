@@ -45,7 +45,9 @@ func (o *Outbox) writeNumber(t *testing.T, sequence uint64) {
 
 // remembersAfterOtherSend reports whether the receiver's numbers are still in memory after a send of another stream.
 func (o *Outbox) remembersAfterOtherSend() bool {
-	o.Number(1, []*messages.Send{{}})
+	o.env.Cfg.PartitionOf = func(string, string) uint64 { return receiver + 1 }
+	o.Number(0, []*messages.Send{{}})
+	o.env.Cfg.PartitionOf = func(string, string) uint64 { return receiver }
 	_, known := o.numbers[streamID{0, receiver}]
 	return known
 }
@@ -53,7 +55,7 @@ func (o *Outbox) remembersAfterOtherSend() bool {
 func TestNewMasterLoadsOnlyTheNumbersThatItUses(t *testing.T) {
 	o := newMaster(ring.Level4, storedStreams(1000, 7))
 	o.env.Cfg.Store = memstore.New()
-	if err := o.Load(o.state.Partitions()[0]); err != nil || o.env.Sends.Load() != 0 {
+	if err := o.Load(); err != nil || o.env.Sends.Load() != 0 {
 		t.Errorf("the load takes %d bytes, and ends with the error %v", o.env.Sends.Load(), err)
 	}
 	if got := o.commitSend(); got != 8 || len(o.numbers) != 1 {

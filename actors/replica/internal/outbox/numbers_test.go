@@ -28,9 +28,18 @@ func newMaster(level uint32, base *messages.AppliedRow, undelivered ...uint64) *
 	o := New(env, state, failing.NewList(env, state, nil))
 	for _, n := range undelivered {
 		turn := &messages.Turn{Sends: []*messages.Send{{Partition: receiver, Sequence: n}}}
-		o.Replay(&messages.Entry{Turns: []*messages.Turn{turn}}, 1)
+		o.replay(&messages.Entry{Turns: []*messages.Turn{turn}})
 	}
 	return o
+}
+
+// replay is Load for one entry.
+func (o *Outbox) replay(e *messages.Entry) {
+	s := &search{next: []uint64{searched}, delivered: map[streamID]uint64{}}
+	o.search = s
+	o.replayReports(e)
+	o.search = nil
+	o.replaySends(e, 1, s.delivered)
 }
 
 func (o *Outbox) commitSend() uint64 {
@@ -42,7 +51,8 @@ func (o *Outbox) commitSend() uint64 {
 
 // answerAll answers every undelivered send, and returns the ranges that the next entry reports.
 func (o *Outbox) answerAll(code messages.Code) (reported [][2]uint64) {
-	st, entry := o.streams[streamID{0, receiver}], &messages.Entry{}
+	st := o.stream(streamID{0, receiver})
+	entry := &messages.Entry{}
 	for _, s := range slices.Clone(st.sends) {
 		o.attemptEnded(st, s, &messages.Reply{Code: code})
 	}
@@ -74,14 +84,14 @@ func TestStreamsOfOneMasterStartAtTheSameTime(t *testing.T) {
 	}
 }
 
-func TestRecallIgnoresPartitionsThatASplitHasMoved(t *testing.T) {
+func TestReplayIgnoresPartitionsThatASplitHasMoved(t *testing.T) {
 	o := newMaster(ring.Level5, &messages.AppliedRow{})
-	err := o.Replay(&messages.Entry{
+	o.replay(&messages.Entry{
 		Turns:     []*messages.Turn{{Offset: 1, Sends: []*messages.Send{{Partition: receiver, Sequence: 2}}}},
 		Delivered: []*messages.Delivered{{Offset: 1, Partition: receiver, From: 1, Sequence: 1}},
-	}, 1)
-	if err != nil || !o.Idle() {
-		t.Errorf("got %d sends and the error %v", o.Count(), err)
+	})
+	if !o.Idle() {
+		t.Errorf("got %d sends", o.Count())
 	}
 }
 
@@ -93,7 +103,7 @@ func TestReusedNumberIsNotCountedAsDelivered(t *testing.T) {
 	if got := o.answerAll(messages.Code_CODE_SESSION_EXPIRED); !slices.Equal(got, want) {
 		t.Fatalf("the entry reports %v, want %v", got, want)
 	}
-	if o.streams[streamID{0, receiver}].sends[0].failure.Reason() == "" {
+	if o.stream(streamID{0, receiver}).sends[0].failure.Reason() == "" {
 		t.Error("the new send is not failing")
 	}
 }
@@ -111,15 +121,15 @@ func TestNoGapBetweenStoredSendsBelowLevel5(t *testing.T) {
 	}
 }
 
-func TestRecallTakesAllOfAnEntryThatConcernsIt(t *testing.T) {
+func TestReplayTakesAllOfAnEntryThatConcernsIt(t *testing.T) {
 	o := newMaster(ring.Level4, &messages.AppliedRow{})
 	sends := []*messages.Send{{Partition: receiver, Sequence: 1}, {Partition: receiver, Sequence: 2}}
-	err := o.Replay(&messages.Entry{
+	o.replay(&messages.Entry{
 		Turns:     []*messages.Turn{{Offset: 1}, {Sends: sends}},
 		Delivered: []*messages.Delivered{{Offset: 1}, {Partition: receiver, From: 1, Sequence: 1}},
-	}, 1)
-	if err != nil || o.Count() != 1 {
-		t.Errorf("got %d sends and the error %v, want one send", o.Count(), err)
+	})
+	if o.Count() != 1 {
+		t.Errorf("got %d sends, want one", o.Count())
 	}
 	if got := o.commitSend(); got != 3 {
 		t.Errorf("send %d follows send 2", got)

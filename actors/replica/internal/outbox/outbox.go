@@ -20,19 +20,21 @@
 //
 // Within a group, [Outbox.StartLocal] makes the first attempt before step 2.
 //
-// An Outbox lasts as long as its master's speculation. The next Outbox loads the rows and delivers again
+// An Outbox lasts as long as its master's speculation. The next Outbox finds the rows (load.go), and delivers again
 // whatever step 4 has not logged.
+//
+// # Cost
+//
+// A start, a tick and a delivery cost the same with any number of waiting sends (load.go, ticks.go). Sends beyond the
+// node's memory wait in their rows (tail.go), and stuck streams neither stop nor slow the others (loans.go, credit.go).
 package outbox
 
 import (
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -63,190 +65,168 @@ import (
 //
 //	st.done + len(st.sends) <= numbers[st.id].newest   the difference is the uncommitted sends, the tail and the gaps
 //	count == sum of st.undelivered >= sum of waiting
-//	st.done > st.reported implies delivered[st.id]
-//	st.throttled == (st is in throttled)
-//	st.awaitsLoan == (st is in loanQueue)
+//	st.done > st.reported implies unreported.has(st)
 type Outbox struct {
 	env     *shared.Env
 	state   *apply.State
 	failing *failing.List
 	closed  bool
+	topics  Topics
+
+	// partitions has the streams of each sending partition, by its offset.
+	partitions []partition
 	// numbers has the streams with recent sends, and numbered lists them, oldest first. The applied row has the others.
 	numbers  map[streamID]numbers
 	numbered []streamID
-	// streams holds the streams with sends whose delivery is not logged yet.
-	streams map[streamID]*stream
 	// era is the time at which this outbox gave its first number.
 	era int64
+	// streamCount counts the streams, and count their undelivered sends.
+	streamCount, count int
 	// last maps each pair of actors to its newest undelivered send in memory.
 	last map[pair]*outgoingSend
-	// inFlightTo counts the sends in flight to each receiver.
-	inFlightTo map[destination]int
-	// pausedReceivers maps a busy receiver to the tick until which it gets nothing.
-	pausedReceivers map[destination]uint64
-	// waiting counts the undelivered sends of each actor; see tail.uncounted for the exception.
+	// waiting counts the undelivered sends of each actor; see tail.senders for the exception.
 	waiting map[actors.ActorID]int
-	// delivered marks the streams whose newest delivery is not in an entry yet.
-	delivered map[streamID]bool
-	since     uint64 // tick at which the first of delivered was added
-	// unknown are the commands that were logged as unsupported by their receivers' nodes.
-	unknown map[string]bool
-	// ready marks the streams that may have had something to deliver since the last Pump.
-	ready map[streamID]bool
-	// throttled are the streams that wait for the quota, in order.
-	throttled []*stream
-	quota     *shared.Quota
-	// loaded counts the streams with sends in memory, and loans those that have borrowed it. loanQueue has the
-	// streams that wait for a loan, in order.
-	loaded, loans int
-	loanQueue     []*stream
+	stalled stalledSends
+
+	// search is nil once all stored streams are known. uncounted has the streams with an inheritance. loadIsDue is set until
+	// the tick's part of that work is done.
+	search    *search
+	uncounted streamQueue
+	loadIsDue bool
+
+	// ready has the streams that may have something to deliver, and throttled those that wait for the quota.
+	ready, throttled streamQueue
+	wakeups          wakeups
+	quota            *shared.Quota
 	// unthrottled counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
 	// their calls, and would pile up if they had to yield to further calls.
 	unthrottled int
+	// attempts numbers the attempts, and inFlightTo counts those in flight to each receiver.
+	attempts   uint64
+	inFlightTo map[destination]int
+	// pausedReceivers maps a busy receiver to the tick until which it gets nothing.
+	pausedReceivers map[destination]uint64
+	// unknown are the commands that were logged as unsupported by their receivers' nodes.
+	unknown map[string]bool
 	// local has the uncommitted local sends in the order of the log. StartLocal has tried the first localTried.
 	local      []localSend
 	localTried int
-	// count is the number of undelivered sends.
-	count int
-	// unstored lists the large sends whose rows are not written. reread is the
-	// size of the payloads in flight that were read from rows.
-	unstored []*outgoingSend
-	reread   int
-	topics   Topics
+
+	// unreported has the streams whose newest delivery is not in an entry yet. The oldest news is from the tick since.
+	unreported streamQueue
+	since      uint64
 	// removals are the reports of erased actors' sends for the next entry. removed has the sends of earlier masters' reports,
 	// whose rows may still exist.
 	removals []*messages.Delivered
 	removed  map[sendID]bool
-	// usage is the memory of the streams.
-	usage shared.Usage
+
+	memory
+}
+
+// partition has the streams from one partition whose deliveries are not all logged, by receiving partition.
+type partition struct {
+	streams     map[uint64]*stream
+	undelivered int
 }
 
 // New returns an empty outbox.
 func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
-	return &Outbox{
-		env: env, state: state, failing: failures,
-		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
-		numbers: map[streamID]numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
-		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
-		removed: map[sendID]bool{}, topics: newTopics(env, failures),
+	o := &Outbox{
+		env: env, state: state, failing: failures, topics: newTopics(env, failures), quota: env.NewQuota(),
+		partitions: make([]partition, state.Count()), numbers: map[streamID]numbers{},
+		last: map[pair]*outgoingSend{}, waiting: map[actors.ActorID]int{}, removed: map[sendID]bool{},
+		inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
 	}
+	o.ready.id, o.throttled.id, o.unreported.id = inReady, inThrottled, inUnreported
+	o.uncounted.id, o.unwritten.id = inUncounted, inUnwritten
+	o.loanQueue.id, o.roomQueue.id = inLoanQueue, inRoomQueue
+	return o
 }
 
 // Close makes the outbox ignore the replies to its attempts in flight, and returns its part of the node's memory.
 func (o *Outbox) Close() {
 	o.closed = true
-	o.usage.Set(&o.env.Sends, 0)
+	o.release(o.env)
 	o.topics.close()
 }
 
-// Load reads the undelivered sends from the store.
-func (o *Outbox) Load(pt *apply.Partition) error {
-	o.topics.loadedAt = o.env.Tick
-	from, to := rows.SendSpan(pt.Space)
-	return o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		s := &messages.Send{}
-		if err := proto.Unmarshal(value, s); err != nil {
-			return rows.Corrupt("send", key, err)
-		}
-		o.add(pt.Offset, s, inStore)
-		return nil
-	})
-}
+// stream returns a stream, or nil if the outbox knows of no sends in it.
+func (o *Outbox) stream(id streamID) *stream { return o.partitions[id.from].streams[id.to] }
 
-// Replay adds the effects of an entry that is committed and not in the rows.
-func (o *Outbox) Replay(e *messages.Entry, index uint64) error {
-	for _, t := range e.GetTurns() {
-		if !o.state.Serves(t.GetOffset()) {
-			continue
-		}
-		for _, s := range t.GetSends() {
-			o.replayNumber(t.GetOffset(), s)
-			o.addOfTurn(t, s, index)
-		}
-	}
-	for _, d := range e.GetDelivered() {
-		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
-		if st == nil || d.OnlySender != nil {
-			continue // a removal says nothing about the earlier sends of other actors
-		}
-		if err := o.skipDelivered(st, d.GetSequence()); err != nil {
-			return err
-		}
-		o.logged(st, d.GetSequence())
-	}
-	return nil
-}
-
-// skipDelivered forgets the sends of a stream up to a number.
-func (o *Outbox) skipDelivered(st *stream, sequence uint64) error {
-	for {
-		for _, s := range st.sends {
-			if s.send.GetSequence() <= sequence {
-				o.markDelivered(st, s)
+// allStreams yields the streams in no particular order.
+func (o *Outbox) allStreams(yield func(*stream) bool) {
+	for _, p := range o.partitions {
+		for _, st := range p.streams {
+			if !yield(st) {
+				return
 			}
 		}
-		o.trim(st)
-		if st.tail == nil || len(st.sends) > 0 {
-			o.settleLoan(st, 0)
-			return nil
-		}
-		if !o.hasRoom(st) {
-			o.borrow(st) // only the row says whether the next send is delivered too
-		}
-		if err := o.refill(st); err != nil {
-			return err
-		}
 	}
 }
 
-// logged records that the log has the deliveries of a stream up to a number.
-func (o *Outbox) logged(st *stream, sequence uint64) {
-	st.reported, st.beforeGap = max(st.reported, sequence), nil
-	if st.empty() {
+// openStream returns a stream. If that is new, its sends before the number first are delivered.
+func (o *Outbox) openStream(id streamID, first uint64) *stream {
+	p := &o.partitions[id.from]
+	st := p.streams[id.to]
+	if st == nil {
+		if p.streams == nil {
+			p.streams = map[uint64]*stream{}
+		}
+		st = &stream{id: id, done: first - 1, reported: first - 1}
+		p.streams[id.to] = st
+		o.streamCount++
+		o.charge(st, streamBytes)
+	}
+	return st
+}
+
+// removeIfDone forgets a stream whose deliveries are all logged.
+func (o *Outbox) removeIfDone(st *stream) {
+	if st.empty() && st.done == st.reported {
 		o.charge(st, -st.bytes)
-		delete(o.streams, st.id)
+		delete(o.partitions[st.id.from].streams, st.id.to)
+		o.streamCount--
 	}
 }
 
 // Committed queues the sends of a turn whose entry was just committed.
 func (o *Outbox) Committed(t *messages.Turn, index uint64) {
 	for _, s := range t.GetSends() {
-		o.addOfTurn(t, s, index)
+		st := o.add(t, s, index)
 		if a := o.takeLocal(s); a != nil {
-			o.adopt(o.streams[streamID{t.GetOffset(), s.GetPartition()}], a)
+			o.adopt(st, a)
 		} else if t.GetCause() == nil {
 			o.unthrottled++
 		}
 	}
 }
 
-func (o *Outbox) addOfTurn(t *messages.Turn, s *messages.Send, index uint64) {
-	o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s), index)
+// add queues a send of a committed turn, behind those of earlier masters.
+func (o *Outbox) add(t *messages.Turn, s *messages.Send, index uint64) *stream {
+	id := streamID{t.GetOffset(), s.GetPartition()}
+	o.claim(id)
+	st := o.openStream(id, s.GetSequence())
+	o.append(st, apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s), index)
+	return st
 }
 
 // inStore replaces the index of a send's entry if the store has its row.
 const inStore = 0
 
-// add queues a committed send. index is that of its entry, or inStore.
-func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
-	id := streamID{from, s.GetPartition()}
-	if o.removed[sendID{id, s.GetSequence()}] {
-		return
-	}
-	st := o.streams[id]
-	if st == nil {
-		st = &stream{id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1}
-		o.streams[id] = st
-		o.charge(st, streamBytes)
-	}
-	o.ready[st.id] = true
-	st.undelivered++
-	o.count++
-	if st.tail == nil && o.hasRoom(st) { // a send must not overtake the tail
+// append puts a send at the end of a stream. index is that of its entry, or inStore.
+func (o *Outbox) append(st *stream, s *messages.Send, index uint64) {
+	o.ready.push(st)
+	o.countUndelivered(st, 1)
+	if st.tail == nil && o.mayKeep(st) { // a send must not overtake the tail
 		o.keep(st, s, index)
 	} else {
 		o.addToTail(st, s, index)
 	}
+}
+
+func (o *Outbox) countUndelivered(st *stream, n int) {
+	o.partitions[st.id.from].undelivered += n
+	o.count += n
 }
 
 // keep appends a send to those of its stream that are in memory.
@@ -254,6 +234,10 @@ func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend 
 	out := &outgoingSend{send: s, index: index, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
 	out.class = guard.OfSend(s.GetKind(), s.GetMethod(), s.GetCorrelationId())
 	out.followsSender = erasesFromTopics(s)
+	out.weight = weightOf(s)
+	if st.credit > 0 && !o.hasRoom(st) {
+		o.setCreditBytes(st, out, out.weight)
+	}
 	o.exemptFromWindow(st, out)
 	p := out.pair()
 	out.after = o.last[p]
@@ -262,8 +246,8 @@ func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend 
 		o.loaded++
 	}
 	st.sends = append(st.sends, out)
+	st.hasMessages = st.hasMessages || out.isMessage()
 	o.waiting[p.from]++
-	out.weight = weightOf(s)
 	o.charge(st, out.weight)
 	switch {
 	case out.bytes <= smallPayload:
@@ -281,10 +265,10 @@ func (o *Outbox) Topics() *Topics { return &o.topics }
 // Waiting is the number of an actor's undelivered sends.
 func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
 
-// EachStored visits the committed sends whose rows remain after the entries that ReportDelivered has
-// completed, in no particular order. NewestInTails covers those that are not in memory.
-func (o *Outbox) EachStored(visit func(*messages.Send)) {
-	for _, st := range o.streams {
+// EachStored visits the committed sends of a partition whose rows remain after the entries that ReportDelivered has
+// completed, in no particular order. Call NewestInTails first: it finds all streams, and covers the sends that are not in memory.
+func (o *Outbox) EachStored(offset uint32, visit func(*messages.Send)) {
+	for _, st := range o.partitions[offset].streams {
 		for _, s := range st.sends {
 			visit(s.send)
 		}
@@ -293,22 +277,17 @@ func (o *Outbox) EachStored(visit func(*messages.Send)) {
 
 // Idle reports whether every send is delivered, and every delivery is logged.
 func (o *Outbox) Idle() bool {
-	for _, st := range o.streams {
-		if !st.empty() {
-			return false
-		}
-	}
-	return len(o.delivered) == 0 && o.topics.idle()
+	return o.streamCount == 0 && o.search == nil && !o.Unreported() && o.topics.idle()
 }
 
-// Count is the number of undelivered sends.
+// Count is the number of undelivered sends. It rises for a while after a failover, as long as inherited sends are counted.
 func (o *Outbox) Count() int { return o.count }
 
 // congestedFrom is the number of undelivered sends from which an outbox may be congested. It fills the throttle's largest window.
 const congestedFrom = 4096
 
 // Congested reports whether many sends wait, and the node's throttle delays some of them.
-func (o *Outbox) Congested() bool { return o.count > congestedFrom && len(o.throttled) > 0 }
+func (o *Outbox) Congested() bool { return o.count > congestedFrom && o.throttled.len() > 0 }
 
 // CongestedBy is Congested for the sends of one actor.
 func (o *Outbox) CongestedBy(id actors.ActorID) bool {
@@ -321,8 +300,7 @@ func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
 		return
 	}
 	s.delivered, s.after = true, nil
-	st.undelivered--
-	o.count--
+	o.countUndelivered(st, -1)
 	o.unlist(s)
 }
 
@@ -338,29 +316,34 @@ func (o *Outbox) unlist(s *outgoingSend) {
 	}
 }
 
-// noteDelivered records that the next entry must report the progress of a stream.
-func (o *Outbox) noteDelivered(id streamID) {
-	if len(o.delivered) == 0 {
+// noteReport precedes each addition to what the next entry must report.
+func (o *Outbox) noteReport() {
+	if !o.Unreported() {
 		o.since = o.env.Tick
 	}
-	o.delivered[id] = true
+}
+
+// noteDelivered records that the next entry must report the progress of a stream.
+func (o *Outbox) noteDelivered(st *stream) {
+	o.noteReport()
+	o.unreported.push(st)
 }
 
 // ReportDelivered adds the progress of the streams to an entry.
 func (o *Outbox) ReportDelivered(e *messages.Entry) {
-	for _, p := range sortedStreams(o.delivered) {
-		if st := o.streams[p]; st != nil && st.done > st.reported {
+	o.unreported.drain(func(st *stream) {
+		if st.done > st.reported {
 			e.Delivered = append(append(e.Delivered, st.beforeGap...), st.unreported())
-			o.logged(st, st.done)
+			st.reported, st.beforeGap = st.done, nil
+			o.removeIfDone(st)
 		}
-	}
-	clear(o.delivered)
+	})
 	e.Delivered = append(e.Delivered, o.removals...)
 	o.removals = nil
 }
 
-// Unreported reports whether ReportDelivered has anything to add.
-func (o *Outbox) Unreported() bool { return len(o.delivered) > 0 }
+// Unreported reports whether ReportDelivered may have anything to add.
+func (o *Outbox) Unreported() bool { return o.unreported.len()+len(o.removals) > 0 }
 
 // Overdue reports whether deliveries have waited so long to be logged that they need an
 // entry of their own.

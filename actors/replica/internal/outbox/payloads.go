@@ -28,11 +28,15 @@ func (o *Outbox) Written(index uint64) {
 		}
 		return s.index <= index
 	})
-	for _, st := range o.streams {
-		if st.tail != nil {
-			st.tail.written(index)
+	o.unwritten.drain(func(st *stream) {
+		if t := st.tail; t != nil {
+			t.written(index)
+			if len(t.unwritten) > 0 {
+				o.unwritten.push(st)
+			}
 		}
-	}
+	})
+	o.wakeForErasures()
 }
 
 // dropPayloads frees the payloads of a send, which remain in its row. It changes a copy, because an attempt

@@ -16,7 +16,7 @@ const recallTicks = 10
 func (o *Outbox) recallBlocker(st *stream) {
 	s := st.sends[0]
 	toSubscriber := s.ofTopic() && s.send.GetKind() != protocol.TopicKind // a topic would not repeat its send to itself
-	if !toSubscriber || s.recalling || o.env.Tick < max(s.queued, s.triedAt)+recallTicks {
+	if !toSubscriber || s.recalling || o.waitsUntil(st, max(s.queued, s.triedAt)+recallTicks) {
 		return
 	}
 	refused := o.pausedReceivers[st.destinationOf(s)] > o.env.Tick
@@ -42,15 +42,17 @@ func (o *Outbox) interrupt(st *stream, s *outgoingSend) {
 	send, err := o.whole(st, s)
 	if err != nil {
 		s.triedAt = o.env.Tick // a repair may bring its row back
+		o.wakeSoon(st)
 		return
 	}
 	s.recalling = true
-	o.env.Cfg.Submit(o.callOf(st, s, send), func(*messages.Reply) { o.env.Post(&interruption{o, s}) })
+	o.env.Cfg.Submit(o.callOf(st, s, send), func(*messages.Reply) { o.env.Post(&interruption{o, st, s}) })
 }
 
 // interruption brings the end of that call back to the loop.
 type interruption struct {
 	outbox *Outbox
+	stream *stream
 	send   *outgoingSend
 }
 
@@ -58,4 +60,5 @@ type interruption struct {
 func (i *interruption) Deliver() {
 	i.send.recalling = false
 	i.send.triedAt = i.outbox.env.Tick
+	i.outbox.wakeSoon(i.stream)
 }

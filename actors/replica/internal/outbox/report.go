@@ -2,7 +2,7 @@ package outbox
 
 import (
 	"cmp"
-	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,11 +19,8 @@ func (o *Outbox) PendingOf(pt *apply.Partition, id actors.ActorID) *messages.Pen
 	pending := &messages.PendingSends{Total: uint64(o.waiting[id])}
 	want := min(o.waiting[id], pendingSendsMax)
 	budget := o.env.Budget()
-	for _, stream := range sortedStreams(o.streams) {
-		if stream.from != pt.Offset {
-			continue
-		}
-		for _, s := range o.streams[stream].sends {
+	for _, st := range slices.SortedFunc(maps.Values(o.partitions[pt.Offset].streams), compareStreams) {
+		for _, s := range st.sends {
 			if len(pending.GetSends()) == want || budget.Spent() {
 				break
 			}
@@ -44,34 +41,55 @@ func (o *Outbox) PendingOf(pt *apply.Partition, id actors.ActorID) *messages.Pen
 
 // CountByPartition adds the undelivered sends to the figures of their partitions.
 func (o *Outbox) CountByPartition(figures []*messages.PartitionFigures) {
-	for id, st := range o.streams {
-		if o.state.Serves(id.from) {
-			figures[id.from].SendsWaiting += st.undelivered
-		}
+	for offset := range o.state.Count() {
+		figures[offset].SendsWaiting += uint64(o.partitions[offset].undelivered)
 	}
 }
 
-// QueuedBefore yields the receivers' kinds of the undelivered sends that this master got before a tick, each with a
-// number of sends. A tail counts under the kind of the send that it waits for.
-func (o *Outbox) QueuedBefore(tick uint64) iter.Seq2[string, uint64] {
-	return func(yield func(string, uint64) bool) {
-		for _, st := range o.streams {
-			onlyTail := len(st.sends) == 0 && st.tail != nil
-			if t := st.tail; onlyTail && t.markedAt < tick && !yield(t.kind, uint64(t.count)) {
-				return
-			}
-			for i, s := range st.sends {
-				if s.queued >= tick {
-					break
-				}
-				count := uint64(1)
-				if i == 0 && st.tail != nil {
-					count += uint64(st.tail.count)
-				}
-				if !s.delivered && !yield(s.send.GetKind(), count) {
-					return
-				}
-			}
+// stalledSends is the newest result of Outbox.QueuedBefore.
+type stalledSends struct {
+	byKind map[string]uint64
+	// It holds until a tick, or until half of count sends are delivered.
+	until uint64
+	count int
+}
+
+// visitsPerTick limits the mean cost of QueuedBefore.
+const visitsPerTick = 1000
+
+// QueuedBefore counts the undelivered sends that this master got before a tick, by their receivers' kinds. A tail counts under the
+// kind of the send that it waits for. The count visits every stream, so for a large backlog it may be some seconds old.
+func (o *Outbox) QueuedBefore(tick uint64) map[string]uint64 {
+	if o.env.Tick < o.stalled.until && o.count > o.stalled.count/2 {
+		return o.stalled.byKind
+	}
+	byKind, visits := map[string]uint64{}, o.streamCount
+	for st := range o.allStreams {
+		visits += st.countQueuedBefore(tick, byKind)
+	}
+	o.stalled = stalledSends{byKind: byKind, until: o.env.Tick + uint64(visits/visitsPerTick), count: o.count}
+	return byKind
+}
+
+// countQueuedBefore is QueuedBefore for one stream. It returns the number of sends that it has visited.
+func (st *stream) countQueuedBefore(tick uint64, byKind map[string]uint64) int {
+	if t := st.tail; t != nil && t.count > 0 {
+		kind, queued := t.kind, t.markedAt
+		if len(st.sends) > 0 {
+			kind = st.sends[0].send.GetKind()
+			queued = st.sends[0].queued
+		}
+		if queued < tick {
+			byKind[kind] += uint64(t.count)
 		}
 	}
+	for i, s := range st.sends {
+		if s.queued >= tick {
+			return i
+		}
+		if !s.delivered {
+			byKind[s.send.GetKind()]++
+		}
+	}
+	return len(st.sends)
 }

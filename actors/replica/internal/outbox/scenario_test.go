@@ -48,7 +48,7 @@ var rewrite = flag.Bool("rewrite", false, "write the actual events into the scen
 // The invariants must hold after each step. In the end, all receivers recover, and nothing may be lost or left.
 func TestScenarios(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
-	for _, name := range []string{"delivery", "failures", "memory", "erasures", "topics"} {
+	for _, name := range []string{"delivery", "failures", "memory", "credit", "load", "erasures", "topics"} {
 		testkit.RunSteps(t, "testdata/"+name+".txt", *rewrite, func(t *testing.T) func(testkit.Step) []string {
 			f := newFixture(t, system)
 			t.Cleanup(f.drain)
@@ -157,6 +157,11 @@ func (f *fixture) set(name string, n int) {
 		field := reflect.ValueOf(&f.env.Cfg.Limits).Elem().FieldByName(name)
 		field.Set(reflect.ValueOf(n).Convert(field.Type()))
 	}
+	if name == "SendWindow" { // a real node's limits never change
+		for st := range f.allStreams {
+			f.wakeSoon(st)
+		}
+	}
 }
 
 func actorOf(name string) actors.ActorID {
@@ -248,6 +253,7 @@ func (f *fixture) operate(action messages.FailingAction) {
 }
 
 // show prints what the outbox reports to its master. Some reports take an actor, a send, or an age in ticks.
+// "ready" counts the streams that a further tick visits.
 func (f *fixture) show(s testkit.Step) {
 	id := actorOf(s.Arg(1))
 	switch s.Arg(0) {
@@ -257,7 +263,12 @@ func (f *fixture) show(s testkit.Step) {
 		f.event("%d", len(slices.Collect(f.failing.Reported)))
 	case "mark":
 		send := f.sent[s.Arg(1)]
-		f.event("%d", f.streams[streamID{offsetOf(send.GetFromKey()), send.GetPartition()}].done+1)
+		f.event("%d", f.stream(streamID{offsetOf(send.GetFromKey()), send.GetPartition()}).done+1)
+	case "ready":
+		f.env.Tick++
+		f.Tick()
+		f.event("%d of %d", f.ready.len(), f.streamCount)
+		f.env.Wake()
 	case "idle":
 		f.event("%t", f.Idle())
 	case "overdue":
@@ -271,16 +282,17 @@ func (f *fixture) show(s testkit.Step) {
 	case "bytes":
 		f.event("sends %d, redeliveries %d", f.env.Sends.Load(), f.env.Redeliveries.Load())
 	case "memory":
-		f.EachStored(func(s *messages.Send) { f.event("%s%s", nameOf(s), unlessZero(" with %d bytes", payloadBytes(s))) })
+		for offset := range uint32(f.state.Count()) {
+			f.EachStored(offset, func(s *messages.Send) { f.event("%s%s", nameOf(s), unlessZero(" with %d bytes", payloadBytes(s))) })
+		}
 		slices.Sort(f.events)
 	case "tails":
 		f.event("%v", maps.Collect(f.NewestInTails(offsetOf(id.Key), id)))
-	case "older":
-		byKind := map[string]uint64{}
-		for kind, n := range f.QueuedBefore(f.env.Tick - uint64(s.Number(1))) {
-			byKind[kind] += n
+		for range f.NewestInTails(offsetOf(id.Key), id) {
+			break // an iterator that continues would panic
 		}
-		f.event("%v", byKind)
+	case "older":
+		f.event("%v", f.QueuedBefore(f.env.Tick-uint64(s.Number(1))))
 	case "pending":
 		pending := f.PendingOf(f.state.Partitions()[offsetOf(id.Key)], id)
 		f.event("total %d", pending.GetTotal())

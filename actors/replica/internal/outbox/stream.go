@@ -1,10 +1,6 @@
 package outbox
 
 import (
-	"cmp"
-	"maps"
-	"slices"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
@@ -17,21 +13,11 @@ type streamID struct {
 	to   uint64
 }
 
-func sortedStreams[V any](m map[streamID]V) []streamID {
-	if len(m) == 0 {
-		return nil
-	}
-	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int {
-		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
-	})
-}
-
 // stream holds the committed sends from one partition to another, from the oldest undelivered send on.
 //
 //	reported <= done
 //	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
-//	undelivered == number of s in sends with !s.delivered, plus tail.count
 //	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor, besides localAhead local attempts
 //	len(sends) <= 1   if borrows
 //	i < window()   when an attempt of sends[i] starts, unless it is in exempt
@@ -47,8 +33,7 @@ type stream struct {
 	// done is the number up to which all sends are delivered. reported is the value of done in the newest entry.
 	done, reported uint64
 	// beforeGap has the unreported deliveries before a gap in the numbers. reported is then the end of that gap.
-	beforeGap   []*messages.Delivered
-	undelivered uint64
+	beforeGap []*messages.Delivered
 	// inFlight counts the attempts without an answer. rejected is the size of the rejections that the receiver
 	// keeps until done passes them.
 	inFlight, rejected int
@@ -56,10 +41,17 @@ type stream struct {
 	paused uint64
 	// lastTried is the number of the send that was tried last. The next pump starts after it, so that no send starves.
 	lastTried uint64
-	// checkedAt is the tick of the last search for failing messages that are in the way.
-	checkedAt uint64
-	// throttled and awaitsLoan are set while the stream is in those queues of its outbox. borrows is set while it has a loan.
-	throttled, awaitsLoan, borrows bool
+	// hasMessages is set once the stream has had a topic's message. checkedAt is the tick of the last search for failing
+	// ones that are in the way.
+	hasMessages bool
+	checkedAt   uint64
+	// credit is the number of sends up to which the stream may use the reserve, and creditBytes what it uses; see credit.go.
+	credit, creditBytes int
+	// wakeAt is the tick at which the stream becomes ready, or 0.
+	wakeAt uint64
+	// queues has the queues that the stream is in. borrows is set while it has a loan.
+	queues  queueID
+	borrows bool
 }
 
 // destination is an actor that gets sends from the partition at an offset.
@@ -103,9 +95,9 @@ type outgoingSend struct {
 	attempts  uint32
 	inFlight  bool
 	delivered bool
-	// waits is set once the send was refused or failed ahead of its predecessor. It is then retried only after
-	// the predecessor is delivered.
-	waits bool
+	// startedAs is the number of the send's newest attempt in Outbox.attempts. refusedAt is the value of that counter when the
+	// send was last refused or failed ahead of its predecessor, or 0.
+	startedAs, refusedAt uint64
 	// failure is nil until an attempt fails. discard is set if the attempt in flight discards the
 	// send.
 	failure *failing.Record
@@ -126,8 +118,8 @@ type outgoingSend struct {
 	// rejected is the send's share of stream.rejected.
 	rejected int
 	retryAt  uint64
-	// weight is the send's share of stream.bytes.
-	weight int
+	// weight is the send's share of stream.bytes, and creditBytes that of stream.creditBytes.
+	weight, creditBytes int
 }
 
 func (s *outgoingSend) pair() pair {
@@ -141,26 +133,46 @@ func (s *outgoingSend) pair() pair {
 // hasPredecessor reports whether the previous send between the same actors is undelivered.
 func (s *outgoingSend) hasPredecessor() bool { return s.after != nil && !s.after.delivered }
 
+// waitsForPredecessor reports whether the receiver would probably refuse a send, because the previous one is not ahead of it.
+// After a refusal, a send follows the next attempt of its predecessor. If it waited for that delivery instead, each refused send
+// would take a commit of its own.
+func (s *outgoingSend) waitsForPredecessor() bool {
+	if !s.hasPredecessor() {
+		return false
+	}
+	p := s.after
+	// A topic may be about to take the predecessor back.
+	refused := s.refusedAt >= p.startedAs || (s.refusedAt != 0 && s.ofTopic())
+	return !p.inFlight || refused || p.failure != nil || s.failure != nil
+}
+
 func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }
 
 // trim forgets the delivered sends at the head.
 func (o *Outbox) trim(st *stream) {
 	for len(st.sends) > 0 && st.sends[0].delivered {
 		st.advance(st.sends[0].send.GetSequence())
-		st.rejected -= st.sends[0].rejected
-		o.dropFirst(st)
+		o.earnCredit(st)
+		o.free(st, st.sends[0])
+		if len(st.exempt) > 0 && st.exempt[0] == st.sends[0] {
+			st.exempt[0], st.exempt = nil, st.exempt[1:]
+		}
+		st.sends[0] = nil
+		o.setSends(st, st.sends[1:])
 	}
 }
 
-// dropFirst frees the memory of a stream's first send.
-func (o *Outbox) dropFirst(st *stream) {
-	o.charge(st, -st.sends[0].weight)
-	if len(st.exempt) > 0 && st.exempt[0] == st.sends[0] {
-		st.exempt[0], st.exempt = nil, st.exempt[1:]
-	}
-	st.sends[0] = nil
-	st.sends = st.sends[1:]
-	if len(st.sends) == 0 {
+// free returns the memory of a send that leaves stream.sends.
+func (o *Outbox) free(st *stream, s *outgoingSend) {
+	st.rejected -= s.rejected
+	o.charge(st, -s.weight)
+	o.setCreditBytes(st, s, 0)
+}
+
+// setSends shortens the sends that a stream has in memory.
+func (o *Outbox) setSends(st *stream, sends []*outgoingSend) {
+	st.sends = sends
+	if len(sends) == 0 {
 		st.sends = nil
 		o.loaded--
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"slices"
@@ -17,14 +18,15 @@ import (
 //
 // Refusing turns instead would let one broken receiver stop all senders of a node.
 type tail struct {
-	// count sends have numbers from next to newest.
+	// count sends have numbers from next to newest, and so have those of inherited, unless that is nil.
 	count        int
 	next, newest uint64
+	inherited    *inheritance
 	// unwritten are the last of them, whose rows the store may not have yet. Limits.UnwrittenBytes bounds their entries.
 	unwritten []unwrittenSend
-	// senders is the tail's part of Outbox.waiting. uncounted is set once there was no memory to count a send.
-	senders   map[actors.ActorID]int
-	uncounted bool
+	// senders is the tail's part of Outbox.waiting. lacksSenders is set once there was no memory to count a send.
+	senders      map[actors.ActorID]int
+	lacksSenders bool
 	// The sends up to the number marked have waited since the tick markedAt, or longer.
 	marked, markedAt uint64
 	// kind is that of the receiver of its first send, or of an earlier one.
@@ -43,16 +45,26 @@ func senderOf(s *messages.Send) actors.ActorID {
 	return actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
 }
 
+// tailOf returns the tail of a stream. If that is new, it starts with a number, and a send to a kind.
+func (o *Outbox) tailOf(st *stream, next uint64, kind string) *tail {
+	if st.tail == nil {
+		st.tail = &tail{next: next, marked: next, markedAt: o.env.Tick, kind: kind}
+	}
+	return st.tail
+}
+
 // addToTail appends a send to the tail of its stream.
 func (o *Outbox) addToTail(st *stream, s *messages.Send, index uint64) {
-	if st.tail == nil {
-		st.tail = &tail{next: s.GetSequence(), marked: s.GetSequence(), markedAt: o.env.Tick, kind: s.GetKind()}
-	}
-	t := st.tail
+	t := o.tailOf(st, s.GetSequence(), s.GetKind())
 	t.count++
 	t.newest = s.GetSequence()
+	t.kind = cmp.Or(t.kind, s.GetKind())
+	if rest := t.inherited; rest != nil {
+		rest.to = min(rest.to, s.GetSequence()-1)
+	}
 	if index != inStore {
 		t.unwritten = append(t.unwritten, unwrittenSend{s, index})
+		o.unwritten.push(st)
 	}
 	o.countSender(st, senderOf(s))
 }
@@ -63,14 +75,14 @@ func (o *Outbox) countSender(st *stream, from actors.ActorID) {
 	t := st.tail
 	if t.senders[from] == 0 {
 		if (len(t.senders) > 0 || len(st.sends) == 0) && !o.hasRoomForSender() {
-			t.uncounted = true
+			t.lacksSenders = true
 			return
 		}
 		if t.senders == nil {
 			t.senders = map[actors.ActorID]int{}
-			o.charge(st, sendersBytes)
+			o.chargeSenders(sendersBytes)
 		}
-		o.charge(st, senderBytes+len(from.Key))
+		o.chargeSenders(senderBytes + len(from.Key))
 	}
 	t.senders[from]++
 	o.waiting[from]++
@@ -84,21 +96,40 @@ func (t *tail) written(index uint64) {
 	}
 }
 
-// wantsMore reports whether a stream could deliver the first send of its tail, and has memory for it.
-func (o *Outbox) wantsMore(st *stream) bool {
-	return st.tail != nil && uint64(len(st.sends)) < st.window(&o.env.Cfg.Limits) && o.hasRoom(st)
+// stored is the number of counted sends at the front of a tail that only the store has.
+func (t *tail) stored() int {
+	if t.inherited != nil {
+		return t.inherited.ahead
+	}
+	return t.count - len(t.unwritten)
 }
+
+// tailIsInWindow reports whether a stream could deliver the first send of its tail.
+func (o *Outbox) tailIsInWindow(st *stream) bool {
+	return st.tail != nil && uint64(len(st.sends)) < st.window(&o.env.Cfg.Limits)
+}
+
+// wantsMore reports whether a stream also has the memory for that send.
+func (o *Outbox) wantsMore(st *stream) bool { return o.tailIsInWindow(st) && o.mayKeep(st) }
 
 // refill moves sends from the tail of a stream into memory.
 func (o *Outbox) refill(st *stream) error {
 	for o.wantsMore(st) {
 		t := st.tail
-		if t.count > len(t.unwritten) {
+		switch {
+		case t.stored() > 0:
 			return o.readTail(st)
+		case t.inherited != nil:
+			budget := o.env.Budget()
+			budget.Rows = min(budget.Rows, o.env.Cfg.Limits.SendWindow)
+			if err := o.countTail(st, budget); err != nil {
+				return err
+			}
+		default:
+			first := t.unwritten[0]
+			t.unwritten[0], t.unwritten = unwrittenSend{}, t.unwritten[1:]
+			o.takeFromTail(st, first.send, first.index)
 		}
-		first := t.unwritten[0]
-		t.unwritten[0], t.unwritten = unwrittenSend{}, t.unwritten[1:]
-		o.takeFromTail(st, first.send, first.index)
 	}
 	return nil
 }
@@ -120,7 +151,7 @@ func (o *Outbox) readTail(st *stream) error {
 		}
 		o.takeFromTail(st, s, inStore)
 		budget.Spend(len(value))
-		if t.count == len(t.unwritten) || budget.Spent() || !o.wantsMore(st) {
+		if t.stored() == 0 || budget.Spent() || !o.wantsMore(st) {
 			return rows.ErrStop
 		}
 		return nil
@@ -142,6 +173,10 @@ func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
 	if s.GetSequence() > t.marked {
 		t.marked, t.markedAt = t.newest, o.env.Tick
 	}
+	if len(st.sends) == 0 && st.done == st.reported { // an inheritance may start long before its first row
+		st.done = s.GetSequence() - 1
+		st.reported = st.done
+	}
 	out := o.keep(st, s, index)
 	out.queued, out.attempts, out.earlierFailures = t.markedAt, t.attempts, int(t.failures)
 	t.kind = s.GetKind()
@@ -151,33 +186,90 @@ func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
 		t.senders[from]--
 		if t.senders[from] == 0 {
 			delete(t.senders, from)
-			o.charge(st, -senderBytes-len(from.Key))
+			o.chargeSenders(-senderBytes - len(from.Key))
 		}
 		if len(t.senders) == 0 {
 			t.senders = nil
-			o.charge(st, -sendersBytes)
+			o.chargeSenders(-sendersBytes)
 		}
 	}
 	t.count--
 	t.next = s.GetSequence() + 1
-	if t.count == 0 {
+	if t.inherited != nil {
+		t.inherited.ahead--
+	} else if t.count == 0 {
 		st.tail = nil
 	}
 }
 
+// returnToTail moves the sends of a stream from a position on to the front of its tail. None may be in flight. The delivered ones
+// are delivered again, as after a failover, and the receiver repeats their answers.
+func (o *Outbox) returnToTail(st *stream, position int) {
+	returned := st.sends[position:]
+	if len(returned) == 0 {
+		return
+	}
+	first := returned[0]
+	sequence := first.send.GetSequence()
+	t := o.tailOf(st, sequence, "")
+	t.count += len(returned)
+	t.next = sequence
+	t.newest = max(t.newest, returned[len(returned)-1].send.GetSequence())
+	t.kind = first.send.GetKind()
+	t.marked, t.markedAt = max(t.marked, sequence), first.queued
+	t.attempts, t.failures = first.attempts, uint32(first.earlierFailures)
+	if first.failure != nil {
+		t.failures = uint32(first.failure.Failures)
+	}
+	if t.inherited != nil {
+		t.inherited.ahead += len(returned)
+	}
+	st.exempt = slices.DeleteFunc(st.exempt, func(s *outgoingSend) bool { return s.send.GetSequence() >= sequence })
+	o.setSends(st, st.sends[:position])
+	var unwritten []unwrittenSend
+	for _, s := range slices.Backward(returned) {
+		o.withdraw(st, s)
+		o.countSender(st, senderOf(s.send))
+		if s.index > o.state.Stored {
+			unwritten = append(unwritten, unwrittenSend{s.send, s.index})
+			o.unwritten.push(st)
+		}
+	}
+	slices.Reverse(unwritten)
+	t.unwritten = slices.Insert(t.unwritten, 0, unwritten...)
+	clear(returned)
+}
+
+// withdraw undoes keep, for the newest send between two actors.
+func (o *Outbox) withdraw(st *stream, s *outgoingSend) {
+	o.free(st, s)
+	if s.delivered {
+		o.countUndelivered(st, 1)
+		return
+	}
+	o.unlist(s)
+	o.failing.Forget(s.failure)
+	if s.hasPredecessor() {
+		o.last[s.pair()] = s.after
+	}
+}
+
+// knowsSenders reports whether tail.senders is complete.
+func (t *tail) knowsSenders() bool { return !t.lacksSenders && t.inherited == nil }
+
 // mayHave reports whether the tail may have a send of an actor. The worker of a map stands for all workers, and
 // a reserved actor for all topics.
 func (t *tail) mayHave(from actors.ActorID) bool {
-	return t.uncounted || t.senders[from] > 0 || protocol.IsMapWorker(from.Key) || actors.ReservedKind(from.Kind)
+	return !t.knowsSenders() || t.senders[from] > 0 || protocol.IsMapWorker(from.Key) || actors.ReservedKind(from.Kind)
 }
 
 // NewestInTails yields the receiving partition and the newest number of each tail that may have a send of an actor,
 // in no particular order. offset is that of the actor's partition.
 func (o *Outbox) NewestInTails(offset uint32, from actors.ActorID) iter.Seq2[uint64, uint64] {
 	return func(yield func(uint64, uint64) bool) {
-		for id, st := range o.streams {
-			matches := id.from == offset && st.tail != nil && st.tail.mayHave(from)
-			if matches && !yield(id.to, st.tail.newest) {
+		o.findStreams(offset)
+		for to, st := range o.partitions[offset].streams {
+			if st.tail != nil && st.tail.mayHave(from) && !yield(to, st.tail.newest) {
 				return
 			}
 		}

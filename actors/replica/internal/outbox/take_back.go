@@ -28,14 +28,15 @@ func (o *Outbox) takeBackBlockers(st *stream) {
 		o.retryBlocker(st)
 		return
 	}
-	if o.env.Tick < st.checkedAt+busyTicks {
-		return // each reply pumps the stream, and the search covers its whole window
-	}
-	st.checkedAt = o.env.Tick
-	erased := o.erasedUpTo(st)
-	if erased == 0 && !o.isFull(st) {
+	if !st.hasMessages {
 		return
 	}
+	erased := o.erasedUpTo(st)
+	// Each reply pumps the stream, and the search covers its whole window.
+	if (erased == 0 && !o.isFull(st)) || o.waitsUntil(st, st.checkedAt+busyTicks) {
+		return
+	}
+	st.checkedAt = o.env.Tick
 	for _, s := range st.sends[:min(len(st.sends), failingWindow*o.env.Cfg.Limits.SendWindow)] {
 		o.makeWay(st, s, erased)
 	}
@@ -78,7 +79,7 @@ func (o *Outbox) retryBlocker(st *stream) {
 		return
 	}
 	// A repetition continues with the long pauses of its message, so it has fewer attempts.
-	hadItsTime := s.attempts >= takeBackAfter || o.env.Tick >= s.queued+recallTicks
+	hadItsTime := s.attempts >= takeBackAfter || !o.waitsUntil(st, s.queued+recallTicks)
 	if hadItsTime && o.firstIsInTheWay(st) {
 		s.blocks, s.retryAt = true, 0
 	}
@@ -151,6 +152,6 @@ func (o *Outbox) resumeFailure(a *Attempt) {
 
 // delays reports whether a stream may have a redelivery that has not had its attempt.
 func (o *Outbox) delays(id streamID) bool {
-	st := o.streams[id]
-	return st != nil && (st.throttled || st.tail != nil)
+	st := o.stream(id)
+	return st != nil && (o.throttled.has(st) || st.tail != nil)
 }

@@ -73,8 +73,8 @@ type Limits struct {
 	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
 	SessionBytes int
 	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 800 bytes for a small one.
-	// Further sends wait on disk, behind the earlier ones between the same partitions. Another quarter ensures that
-	// all pairs of partitions progress. Default 128 MiB.
+	// Further sends wait on disk, behind the earlier ones between the same partitions. Another three eighths ensure that
+	// stuck sends neither stop nor slow those between other partitions. Default 128 MiB.
 	SendBytes int
 	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
 	// of it stays on disk for each partition after the first. Default 1 MiB.

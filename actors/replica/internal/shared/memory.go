@@ -52,6 +52,9 @@ type Totals struct {
 	Summaries Total
 	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.
 	Sessions, Sends Total
+	// Senders is the part of Sends that counts waiting sends by sender. SendsOnCredit is the part that StreamsOnCredit streams have
+	// beyond the limit.
+	Senders, SendsOnCredit, StreamsOnCredit Total
 	// Redeliveries is the memory of the failures of messages that topics have taken back.
 	Redeliveries Total
 	// WaitingTasks is the memory of the masters' queued tasks. Prepared is that of the actors that transactions lock.
