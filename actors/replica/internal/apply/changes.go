@@ -278,7 +278,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	c.finishReplies()
 	c.finishTasks()
 	c.finishPrepared()
-	return c.ops.appendPoints(ops)
+	return c.finishSends(c.ops.appendPoints(ops))
 }
 
 // appendSessions appends the rows of the changed sessions, in the order of their keys.

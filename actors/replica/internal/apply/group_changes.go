@@ -40,7 +40,9 @@ type groupTotals struct {
 	// spareTasks are the rows of tasks that have ended. A workflow's turn ends one task and starts the next.
 	spareTasks []*messages.Work
 	// newSends has the undelivered sends without rows. One map for all partitions stays in the processor's cache.
-	newSends      map[sendID]newSend
+	newSends map[sendID]newSend
+	// storedSend, sole and arrivalMemory are reused.
+	storedSend    messages.Send
 	sole          soleAnswer
 	arrivalMemory arrivalMemory
 }
@@ -116,10 +118,9 @@ func (g *groupChanges) expire() {
 
 // finish completes the applied row and returns the operations on the rows.
 func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
-	count := g.actors + 2*len(g.parts)
+	count := g.actors + len(g.newSends) + 2*len(g.parts)
 	for _, c := range g.parts {
 		if c != nil {
-			c.finishSends()
 			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks) + len(c.sessions) + len(c.soleAnswers) + len(c.arrivals)
 		}
 	}

@@ -49,29 +49,36 @@ func (c *changes) delivered(d *messages.Delivered) {
 	}
 }
 
-// finishSends adds the rows of the undelivered sends, and updates the newest number of each stream.
-func (c *changes) finishSends() {
+// finishSends appends the rows of the undelivered sends, and updates the newest number of each stream.
+func (c *changes) finishSends(ops []rows.Op) []rows.Op {
 	if len(c.sent) == 0 {
-		return
+		return ops
 	}
 	slices.SortFunc(c.sent, sendNumber.compare)
 	c.sent = slices.Compact(c.sent) // a restore may repeat a number
 	for _, number := range c.sent {
 		if s, undelivered := c.group.newSends[sendID{c.space, number}]; undelivered {
-			c.ops.create(rows.PutMessage(rows.SendKey(c.space, number.to, number.sequence), SendOf(s.from, s.send)))
+			ops = append(ops, rows.PutMessage(rows.SendKey(c.space, number.to, number.sequence), fillSend(&c.group.storedSend, s.from, s.send)))
 		}
 	}
 	c.pt.lastSends = c.pt.lastSends.with(c.sent)
 	if c.pt.Offset == 0 {
 		c.next.LastSends = c.pt.lastSends.messages()
 	}
+	return ops
 }
 
 // SendOf is a send with its sender, as it is stored.
 func SendOf(from actors.ActorID, s *messages.Send) *messages.Send {
-	return &messages.Send{
+	return fillSend(&messages.Send{}, from, s)
+}
+
+// fillSend overwrites m with the result of SendOf, and returns m.
+func fillSend(m *messages.Send, from actors.ActorID, s *messages.Send) *messages.Send {
+	*m = messages.Send{
 		Partition: s.GetPartition(), Sequence: s.GetSequence(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
 		Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), FromKind: from.Kind, FromKey: from.Key,
 		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(), Rejection: s.GetRejection(),
 	}
+	return m
 }

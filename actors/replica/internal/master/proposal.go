@@ -13,7 +13,7 @@ import (
 )
 
 // entryEncoder produces the same bytes as proto.Marshal, but encodes turns in one pass, into reused memory.
-// Ordinary turns, which have only a state and an answer, have the fastest path.
+// Ordinary turns, which have only a state, an answer and the usual forms of sends and deliveries, have the fastest path.
 
 // keptMax limits the buffer that an entryEncoder keeps. Only unusually large turns exceed it.
 const keptMax = 1 << 20
@@ -51,14 +51,28 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 // request ID can have unknown fields.
 func ordinary(t *messages.Turn) bool {
 	// appendTurn has no code for these fields, nor for a state that is empty, deleted or a delta.
-	if (t.State != nil && len(t.State.GetWhole()) == 0) || t.Rejection != nil || t.Cause != nil || t.Fenced ||
+	if (t.State != nil && len(t.State.GetWhole()) == 0) || t.Rejection != nil || t.Fenced ||
 		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil || t.Local != nil {
 		return false
 	}
-	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&
+	return len(t.Buckets)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&
 		(t.Request == nil || len(t.Request.ProtoReflect().GetUnknown()) == 0) &&
 		utf8.ValidString(t.Kind) && utf8.ValidString(t.Key) && utf8.ValidString(t.Method) && utf8.ValidString(t.Caller) &&
-		(t.Asked == "" || utf8.ValidString(t.Asked))
+		(t.Asked == "" || utf8.ValidString(t.Asked)) &&
+		(t.Cause == nil || ordinaryDelivery(t.Cause.GetDelivery())) && !slices.ContainsFunc(t.Sends, rareSend)
+}
+
+// rareSend reports whether a send has a field that appendSend lacks, or invalid text.
+func rareSend(s *messages.Send) bool {
+	return s.IfRejected != nil || s.Trace != nil || s.Rejection != nil || s.FromKind != "" || s.FromKey != "" ||
+		!utf8.ValidString(s.Kind) || !utf8.ValidString(s.Key) || !utf8.ValidString(s.Method) ||
+		!utf8.ValidString(s.ReplyTo) || !utf8.ValidString(s.CorrelationId)
+}
+
+// ordinaryDelivery reports whether appendDelivery can encode a cause. d may be nil.
+func ordinaryDelivery(d *messages.Delivery) bool {
+	return d != nil && d.After == 0 && d.IfRejected == nil && d.LowWater == 0 && d.GiveUp == "" && d.CorrelationId == "" &&
+		d.Rejection == nil && utf8.ValidString(d.FromKind) && utf8.ValidString(d.FromKey) && utf8.ValidString(d.ReplyTo)
 }
 
 // appendTurn appends an ordinary turn with its length.
@@ -86,6 +100,12 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 		b = protowire.AppendFixed64(protowire.AppendTag(b, 9, protowire.Fixed64Type), t.Digest)
 	}
 	b = appendNumber(b, 20, t.Version)
+	for _, s := range t.Sends {
+		b = appendSend(protowire.AppendTag(b, 22, protowire.BytesType), s)
+	}
+	if t.Cause != nil {
+		b = appendDelivery(protowire.AppendTag(b, 26, protowire.BytesType), t.Cause.GetDelivery())
+	}
 	b = appendNumber(b, 28, t.Content)
 	b = appendNumber(b, 29, uint64(t.DurationUs))
 	b = appendBytes(b, 30, t.Caller)
@@ -95,6 +115,30 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	b = appendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer))
 	b = appendNumber(b, 35, protowire.EncodeBool(t.ReplyApart))
 	return size.fill(appendNumber(b, 36, protowire.EncodeBool(t.ReplyIsState)))
+}
+
+// appendSend appends a send with its length.
+func appendSend(b []byte, s *messages.Send) []byte {
+	b, size := beginMessage(b, len(s.Payload))
+	b = appendNumber(b, 1, s.Partition)
+	b = appendNumber(b, 2, s.Sequence)
+	b = appendBytes(b, 3, s.Kind)
+	b = appendBytes(b, 4, s.Key)
+	b = appendBytes(b, 5, s.Method)
+	b = appendBytes(b, 6, s.Payload)
+	b = appendBytes(b, 10, s.ReplyTo)
+	return size.fill(appendBytes(b, 11, s.CorrelationId))
+}
+
+// appendDelivery appends a messages.Cause with its length.
+func appendDelivery(b []byte, d *messages.Delivery) []byte {
+	b, causeSize := beginMessage(b, 0)
+	b, size := beginMessage(protowire.AppendTag(b, 1, protowire.BytesType), 0)
+	b = appendNumber(b, 1, d.Source)
+	b = appendNumber(b, 2, d.Sequence)
+	b = appendBytes(b, 3, d.FromKind)
+	b = appendBytes(b, 4, d.FromKey)
+	return causeSize.fill(size.fill(appendBytes(b, 9, d.ReplyTo)))
 }
 
 // length is the space for a message's length, from one offset to another.
@@ -108,6 +152,10 @@ func beginMessage(b []byte, atLeast int) ([]byte, length) {
 
 // fill writes the length of the message that ends with b, and moves the message if necessary.
 func (l length) fill(b []byte) []byte {
+	if n := len(b) - l.to; n < 0x80 && l.to == l.from+1 {
+		b[l.from] = byte(n)
+		return b
+	}
 	var size [binary.MaxVarintLen64]byte
 	return slices.Replace(b, l.from, l.to, size[:binary.PutUvarint(size[:], uint64(len(b)-l.to))]...)
 }

@@ -2,6 +2,7 @@ package master
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -17,6 +18,16 @@ func sampleTurn(stateBytes int) *messages.Turn {
 		State:   &messages.StateChange{Change: &messages.StateChange_Whole{Whole: bytes.Repeat([]byte{7}, stateBytes)}},
 		Digest:  1 << 60, Version: 12, DurationUs: 3, Offset: 40,
 	}
+}
+
+// sampleHop returns a turn that handles a send and makes another.
+func sampleHop() *messages.Turn {
+	t := sampleTurn(8)
+	t.Sends = []*messages.Send{{Partition: 300, Sequence: 1 << 50, Kind: "register", Key: "next", Method: "Write", Payload: []byte{8, 1}}}
+	t.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+		Source: 7, Sequence: 1 << 50, FromKind: "register", FromKey: "previous",
+	}}}
+	return t
 }
 
 func sampleEntry(t *messages.Turn) *messages.Entry {
@@ -35,10 +46,15 @@ func TestEncodesAsProtobufDoes(t *testing.T) {
 			t.Errorf("%s: the entry has changed", name)
 		}
 	}
-	for _, base := range []*messages.Turn{{}, sampleTurn(64)} {
+	for _, base := range []*messages.Turn{{}, sampleTurn(64), sampleHop()} {
 		for name, turn := range testkit.SetEachField(base) {
 			check(name, sampleEntry(turn))
 		}
+	}
+	hop := sampleHop()
+	for name, s := range testkit.SetEachField(sampleHop().GetSends()[0]) {
+		hop.Sends = []*messages.Send{s, s}
+		check(name, sampleEntry(hop))
 	}
 	for name, e := range testkit.SetEachField(sampleEntry(sampleTurn(64))) {
 		check(name, e)
@@ -47,6 +63,10 @@ func TestEncodesAsProtobufDoes(t *testing.T) {
 	for _, limit := range []int{1 << 7, 1 << 14} {
 		for size := limit - 128; size <= limit; size++ {
 			check("a state's size", sampleEntry(sampleTurn(size)))
+			hop := sampleHop()
+			hop.Sends[0].Payload = make([]byte, size)
+			hop.GetCause().GetDelivery().FromKey = strings.Repeat("k", size)
+			check("the size of a send and of a cause", sampleEntry(hop))
 		}
 	}
 	check("a large state", sampleEntry(sampleTurn(2*keptMax)))
@@ -79,7 +99,14 @@ func BenchmarkEncode(b *testing.B) {
 
 func TestEncoderRefusesInvalidText(t *testing.T) {
 	var enc entryEncoder
-	for _, turn := range []*messages.Turn{{Kind: "\xff"}, {Method: "\xff"}, {Caller: "\xff"}, {Asked: "\xff"}} {
+	turns := []*messages.Turn{{Kind: "\xff"}, {Method: "\xff"}, {Caller: "\xff"}, {Asked: "\xff"}}
+	for _, s := range []*messages.Send{{Kind: "\xff"}, {Key: "\xff"}, {Method: "\xff"}, {ReplyTo: "\xff"}, {CorrelationId: "\xff"}} {
+		turns = append(turns, &messages.Turn{Sends: []*messages.Send{s}})
+	}
+	for _, d := range []*messages.Delivery{{FromKind: "\xff"}, {FromKey: "\xff"}, {ReplyTo: "\xff"}} {
+		turns = append(turns, &messages.Turn{Cause: &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}}})
+	}
+	for _, turn := range turns {
 		if _, err := enc.Encode(sampleEntry(turn)); err == nil {
 			t.Errorf("{%v} was encoded, but no replica could decode it", turn)
 		}
@@ -87,7 +114,7 @@ func TestEncoderRefusesInvalidText(t *testing.T) {
 }
 
 func TestUsualTurnsTakeTheFastPathIntoReusedMemory(t *testing.T) {
-	for _, turn := range []*messages.Turn{{}, {Asked: "counter.Get"}, sampleTurn(1)} {
+	for _, turn := range []*messages.Turn{{}, {Asked: "counter.Get"}, sampleTurn(1), sampleHop()} {
 		wantExactly(t, "ordinary", ordinary(turn), true)
 	}
 	var enc entryEncoder

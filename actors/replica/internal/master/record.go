@@ -306,11 +306,19 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 		e.Sends = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply()))
 		e.Reply = nil
 	}
-	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+	logged := &loggedDelivery{delivery: messages.Delivery{
 		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(),
 		GiveUp: d.GetGiveUp(), ReplyTo: d.GetReplyTo(),
-	}}}
+	}}
+	e.Cause, logged.cause.Cause, logged.choice.Delivery = &logged.cause, &logged.choice, &logged.delivery
 	return len(d.GetFromKey()) + len(d.GetGiveUp()) + len(d.GetReplyTo()) + deliveryOverhead
+}
+
+// loggedDelivery lets the cause of a turn that handles a send take one allocation.
+type loggedDelivery struct {
+	cause    messages.Cause
+	choice   messages.Cause_Delivery
+	delivery messages.Delivery
 }
 
 // recordAtomicCause is recordCause for an atomic send.
