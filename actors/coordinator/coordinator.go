@@ -31,7 +31,9 @@ type coordinator struct {
 	ctx     actor.Context
 	group   protocol.GroupID
 	replica *actor.PID
-	calls   map[string]*actor.PID
+	// calls has the actors that take calls at other nodes. lastCalls spares most requests a map that is not in the processor's cache.
+	calls     map[string]*actor.PID
+	lastCalls *actor.PID
 	// redirect is the Request.Redirect of every request that goes to the replica.
 	redirect func(*call.Request, *messages.Reply)
 	watching bool
@@ -298,12 +300,14 @@ func (c *coordinator) findReplica() {
 }
 
 func (c *coordinator) callsOf(node string) *actor.PID {
-	pid := c.calls[node]
-	if pid == nil {
-		pid = actor.NewPID(node, CallsName)
-		c.calls[node] = pid
+	if c.lastCalls != nil && c.lastCalls.Address == node {
+		return c.lastCalls
 	}
-	return pid
+	if c.calls[node] == nil {
+		c.calls[node] = actor.NewPID(node, CallsName)
+	}
+	c.lastCalls = c.calls[node]
+	return c.lastCalls
 }
 
 // sendQueued sends queued requests in order, as far as possible. While there is no master, one request

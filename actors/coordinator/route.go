@@ -40,7 +40,7 @@ type route struct {
 	term     uint64
 	// replicas are the nodes that hold the partition, in the table's order.
 	replicas []string
-	// down holds the unreachable nodes. Looked up, never iterated.
+	// down holds the unreachable nodes; nil until there is one. Looked up, never iterated.
 	down map[string]bool
 	// refused are the nodes that refused since the last back-off or belief.
 	refused []string
@@ -52,7 +52,7 @@ type route struct {
 	guess int
 }
 
-func newRoute(self string) route { return route{self: self, down: make(map[string]bool)} }
+func newRoute(self string) route { return route{self: self} }
 
 // open reports whether requests can reach the target.
 func (r *route) open() bool { return r.target != "" && (r.reachable(r.target) || r.via != "") }
@@ -157,6 +157,9 @@ func (r *route) peer(node string, up bool, tick uint64) {
 			r.tryAt = tick
 		}
 		return
+	}
+	if r.down == nil {
+		r.down = map[string]bool{}
 	}
 	r.down[node] = true
 	if node == r.via {
