@@ -21,7 +21,7 @@ import (
 // same. No pass of a loop reads more than a page, and draining is linear.
 func TestBacklogsHaveNoCliffs(t *testing.T) {
 	testkit.Slow(t)
-	for _, c := range backlogCases {
+	for _, c := range append(sendCases(), backlogCases...) {
 		t.Run(c.name, func(t *testing.T) {
 			n := 100 * cmp.Or(c.small, 200)
 			small := c.run(t, n/100)
@@ -32,10 +32,11 @@ func TestBacklogsHaveNoCliffs(t *testing.T) {
 					t.Errorf("%s with %d items: %+v, want at most %+v", what, n, got, limit)
 				}
 			}
-			within("idle ticks", large.idle, small.idle.withSlack())
-			within("an unrelated call", large.call, small.call.withSlack())
-			within("a failover", large.failover, small.failover.withSlack())
-			within("a restart", large.restart, small.restart.withSlack())
+			within("idle ticks", large.idle, small.idle.withSlack(10))
+			within("an unrelated call", large.call, small.call.withSlack(10))
+			// The election decides whether the new master's first background work precedes the first answer.
+			within("a failover", large.failover, small.failover.withSlack(1000))
+			within("a restart", large.restart, small.restart.withSlack(10))
 			page := cmp.Or(c.page, 2000)
 			within("the largest pass", large.largestPass, cost{rows: page, bytes: page * rowBytes})
 			// Each of three replicas may read an item a few times. Items must share their commits.
@@ -47,9 +48,9 @@ func TestBacklogsHaveNoCliffs(t *testing.T) {
 // rowBytes exceeds the average row of each case.
 const rowBytes = 100
 
-// withSlack allows for what depends on timing, such as the tick at which rows are written.
-func (c cost) withSlack() cost {
-	return cost{rows: c.rows*5/4 + 10, bytes: c.bytes*5/4 + 10*rowBytes, commits: c.commits + 2}
+// withSlack allows some more rows for what depends on timing, such as the tick at which rows are written.
+func (c cost) withSlack(extra int) cost {
+	return cost{rows: c.rows + extra, bytes: c.bytes + extra*rowBytes, commits: c.commits + 2}
 }
 
 // backlogCase is one sort of stored or waiting work.
@@ -160,6 +161,31 @@ var backlogCases = []backlogCase{
 			return b.stored(rows.EventSpan) == 0
 		},
 	},
+}
+
+// sendCases combines the shapes of a backlog of sends with its destinations and with budgets of memory.
+func sendCases() (cases []backlogCase) {
+	for _, to := range []struct {
+		name      string
+		partition uint64
+	}{{"within a group", here}, {"across groups", there}} {
+		toOne := func(b *backlog, tx itemTurn, i int) { consume.Send(tx, b.key(to.partition, 2), itemOf(i)) }
+		toMany := func(b *backlog, tx itemTurn, i int) { consume.Send(tx, b.key(to.partition, 2+i), itemOf(i)) }
+		for _, c := range []backlogCase{
+			{name: "sends of one stream", fill: atOneActor(toOne)},
+			{name: "sends of many senders", fill: atManyActors(toOne)},
+			{name: "sends to many receivers", fill: atOneActor(toMany)},
+		} {
+			c.small = 300 // up to 16 windows of sends fail at a time
+			c.name += " " + to.name
+			c.limits = func(l *replica.Limits) { l.SendWindow = 16 }
+			cases = append(cases, c)
+			c.name += " with little memory"
+			c.limits = func(l *replica.Limits) { l.SendWindow, l.SendBytes = 16, 64<<10 }
+			cases = append(cases, c)
+		}
+	}
+	return cases
 }
 
 // joinEach makes some clients join each actor.
