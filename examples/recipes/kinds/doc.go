@@ -1,2 +1,2 @@
-// Package kinds has the behaviors and workflows of four recipes in docs/recipes, with one file for each.
+// Package kinds has the behaviors and workflows of five recipes in docs/recipes, with one file for each.
 package kinds

@@ -814,6 +814,159 @@ func (x *PurgeRequest) GetBefore() *timestamppb.Timestamp {
 	return nil
 }
 
+// Queue is the state of a queue. Its items are in a bucket.
+type Queue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Counts all items that were ever pushed.
+	Pushed        uint64 `protobuf:"varint,1,opt,name=pushed,proto3" json:"pushed,omitempty"`
+	Length        uint64 `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Queue) Reset() {
+	*x = Queue{}
+	mi := &file_recipes_recipes_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Queue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Queue) ProtoMessage() {}
+
+func (x *Queue) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Queue.ProtoReflect.Descriptor instead.
+func (*Queue) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Queue) GetPushed() uint64 {
+	if x != nil {
+		return x.Pushed
+	}
+	return 0
+}
+
+func (x *Queue) GetLength() uint64 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
+// Item waits in a queue.
+type Item struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// The lowest number leaves first.
+	Priority      uint32 `protobuf:"varint,2,opt,name=priority,proto3" json:"priority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Item) Reset() {
+	*x = Item{}
+	mi := &file_recipes_recipes_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Item) ProtoMessage() {}
+
+func (x *Item) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Item.ProtoReflect.Descriptor instead.
+func (*Item) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Item) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Item) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+// TakeReply has the item that was first, or none if the queue was empty.
+type TakeReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Item          *Item                  `protobuf:"bytes,1,opt,name=item,proto3" json:"item,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeReply) Reset() {
+	*x = TakeReply{}
+	mi := &file_recipes_recipes_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeReply) ProtoMessage() {}
+
+func (x *TakeReply) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeReply.ProtoReflect.Descriptor instead.
+func (*TakeReply) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *TakeReply) GetItem() *Item {
+	if x != nil {
+		return x.Item
+	}
+	return nil
+}
+
 var File_recipes_recipes_proto protoreflect.FileDescriptor
 
 const file_recipes_recipes_proto_rawDesc = "" +
@@ -863,7 +1016,15 @@ const file_recipes_recipes_proto_rawDesc = "" +
 	"\x05Chunk\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\"B\n" +
 	"\fPurgeRequest\x122\n" +
-	"\x06before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06beforeB@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
+	"\x06before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06before\"7\n" +
+	"\x05Queue\x12\x16\n" +
+	"\x06pushed\x18\x01 \x01(\x04R\x06pushed\x12\x16\n" +
+	"\x06length\x18\x02 \x01(\x04R\x06length\"6\n" +
+	"\x04Item\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
+	"\bpriority\x18\x02 \x01(\rR\bpriority\".\n" +
+	"\tTakeReply\x12!\n" +
+	"\x04item\x18\x01 \x01(\v2\r.recipes.ItemR\x04itemB@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
 
 var (
 	file_recipes_recipes_proto_rawDescOnce sync.Once
@@ -877,7 +1038,7 @@ func file_recipes_recipes_proto_rawDescGZIP() []byte {
 	return file_recipes_recipes_proto_rawDescData
 }
 
-var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_recipes_recipes_proto_goTypes = []any{
 	(*Empty)(nil),                 // 0: recipes.Empty
 	(*Author)(nil),                // 1: recipes.Author
@@ -895,20 +1056,24 @@ var file_recipes_recipes_proto_goTypes = []any{
 	(*ToolCall)(nil),              // 13: recipes.ToolCall
 	(*Chunk)(nil),                 // 14: recipes.Chunk
 	(*PurgeRequest)(nil),          // 15: recipes.PurgeRequest
-	nil,                           // 16: recipes.Comparison.CentsEntry
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*Queue)(nil),                 // 16: recipes.Queue
+	(*Item)(nil),                  // 17: recipes.Item
+	(*TakeReply)(nil),             // 18: recipes.TakeReply
+	nil,                           // 19: recipes.Comparison.CentsEntry
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
 }
 var file_recipes_recipes_proto_depIdxs = []int32{
 	3,  // 0: recipes.ReadReply.posts:type_name -> recipes.Post
-	16, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
+	19, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
 	12, // 2: recipes.Chat.messages:type_name -> recipes.Message
 	13, // 3: recipes.Message.tool_call:type_name -> recipes.ToolCall
-	17, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
-	5,  // [5:5] is the sub-list for method output_type
-	5,  // [5:5] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	20, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
+	17, // 5: recipes.TakeReply.item:type_name -> recipes.Item
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_recipes_recipes_proto_init() }
@@ -922,7 +1087,7 @@ func file_recipes_recipes_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_recipes_recipes_proto_rawDesc), len(file_recipes_recipes_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
