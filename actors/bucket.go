@@ -30,9 +30,11 @@ const (
 // the writes of the same turn. Values are copies: changing a value has no effect until it is put again.
 // Tokens are safe for concurrent use.
 //
-// Reads have the consistency of their turn or query, and no size limit. If an actor loops over the same range again and again,
-// its master keeps the first 8 KiB of that range in memory. A loop over another range, or a write to any of the actor's buckets,
-// discards them.
+// Reads have the consistency of their turn or query, and no size limit. A loop costs one search and the entries that it visits. It
+// passes deleted entries once, and later loops on that node skip them, so a queue needs no cursor.
+//
+// If an actor loops over the same range again and again, its master keeps the first 8 KiB of that range in memory. A loop over
+// another range, or a write to any of the actor's buckets, discards them.
 type Bucket[V proto.Message] struct{ name string }
 
 // NewBucket returns the token of a bucket. The name is unique within the kind: 1 to 63 characters
