@@ -23,7 +23,8 @@ func randomSteps(t *testing.T, rng *rand.Rand, tx crateTx, model map[string]stri
 	t.Helper()
 	const keys = 80
 	for range steps {
-		low, length := rng.IntN(keys), 1+rng.IntN(2)*rng.IntN(40)
+		low := rng.IntN(keys)
+		length := 1 + rng.IntN(2)*rng.IntN(40)
 		switch rng.IntN(5) {
 		case 0:
 			for i := low; i < low+length; i++ {
@@ -36,7 +37,8 @@ func randomSteps(t *testing.T, rng *rand.Rand, tx crateTx, model map[string]stri
 				jobs.Delete(tx, jobKey(i))
 			}
 		default:
-			from, to := []string{"", jobKey(low)}[rng.IntN(2)], []string{"", jobKey(low + rng.IntN(keys))}[rng.IntN(2)]
+			from := []string{"", jobKey(low)}[rng.IntN(2)]
+			to := []string{"", jobKey(low + rng.IntN(keys))}[rng.IntN(2)]
 			var got, want []string
 			for _, key := range slices.Sorted(maps.Keys(model)) {
 				if key >= from && (to == "" || key < to) {
@@ -52,11 +54,13 @@ func randomSteps(t *testing.T, rng *rand.Rand, tx crateTx, model map[string]stri
 				if rng.IntN(8) == 0 {
 					randomSteps(t, rng, tx, model, steps/3)
 				}
-				if got = append(got, key+"="+value.GetValue()); len(got) == length {
+				got = append(got, key+"="+value.GetValue())
+				if len(got) == length {
 					break
 				}
 			}
-			if want = want[:min(length, len(want))]; !slices.Equal(got, want) {
+			want = want[:min(length, len(want))]
+			if !slices.Equal(got, want) {
 				t.Fatalf("from %q to %q: got %q, want %q", from, to, got, want)
 			}
 		}
@@ -66,9 +70,11 @@ func randomSteps(t *testing.T, rng *rand.Rand, tx crateTx, model map[string]stri
 func TestNestedScansMatchAMap(t *testing.T) {
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		c, model := newCrate(t), map[string]string{}
+		c := newCrate(t)
+		model := map[string]string{}
 		for range 40 {
-			changed, end := maps.Clone(model), rng.IntN(20)
+			changed := maps.Clone(model)
+			end := rng.IntN(20)
 			_, panicked, err := c.run(actors.Input{}, func(tx crateTx) error {
 				randomSteps(t, rng, tx, changed, 9)
 				if end == 0 {
@@ -113,10 +119,11 @@ func crateOfJobs(t *testing.T, length int) (*crate, *countedStore) {
 		c.stored.entries[jobKey(i)] = ""
 	}
 	store := &countedStore{Buckets: &c.stored}
-	var err error
-	if c.live, err = c.behavior.Activate(box, actors.Stored{Version: 1}, store); err != nil {
+	live, err := c.behavior.Activate(box, actors.Stored{Version: 1}, store)
+	if err != nil {
 		t.Fatal(err)
 	}
+	c.live = live
 	return c, store
 }
 

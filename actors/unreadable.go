@@ -65,7 +65,8 @@ func (a *Activation) runOnStandIn(state proto.Message, in Input) Effects {
 	defer func() { _ = recover() }()
 	a.state, a.unreadable = state, nil
 	a.timers = maps.Clone(a.timers)
-	a.recent, a.recentSorted = maps.Clone(a.recent), nil
+	a.recent = maps.Clone(a.recent)
+	a.recentSorted = nil
 	effects, _ := a.run(in)
 	return effects
 }

@@ -91,7 +91,8 @@ func (g *gaps) beginCommit(writes []*rows.Write) {
 		if last == nil || bytes.Compare(key, last) < 0 || (next != nil && string(key) >= next.To) {
 			next = g.ranges.After(string(key))
 		}
-		if last = key; next != nil && string(key) >= next.From {
+		last = key
+		if next != nil && string(key) >= next.From {
 			hits = append(hits, string(key))
 		}
 	}
@@ -190,7 +191,8 @@ func (g *gaps) beginScan(from, to []byte) *gapScan {
 	s := &gapScan{gaps: g, from: string(from), to: string(to)}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s.known, s.changes = g.ranges.Snapshot(), g.changes.Load()
+	s.known = g.ranges.Snapshot()
+	s.changes = g.changes.Load()
 	g.scans = append(g.scans, s)
 	return s
 }

@@ -29,7 +29,8 @@ func firstKeys(t *testing.T, s *Store, from, to string, back bool, limit int) (k
 		scan = s.ScanBack
 	}
 	err := scan([]byte(from), []byte(to), func(key, _ []byte) error {
-		if keys = append(keys, string(key)); len(keys) == limit {
+		keys = append(keys, string(key))
+		if len(keys) == limit {
 			return rows.ErrStop
 		}
 		return nil
@@ -44,7 +45,8 @@ func TestScansAroundGapsMatchAMap(t *testing.T) {
 	const keys = 400
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		s, model := open(t, Config{FS: Memory(), DisableCompactions: true}), map[string]bool{}
+		s := open(t, Config{FS: Memory(), DisableCompactions: true})
+		model := map[string]bool{}
 		if seed%3 == 0 {
 			s.engine.gaps.bytesMax = 400
 		}
@@ -76,14 +78,18 @@ func TestScansAroundGapsMatchAMap(t *testing.T) {
 			case action < 39:
 				must(t, s.engine.db.Flush())
 			default:
-				from, to := []string{"k", gapKey(low)}[rng.IntN(2)], []string{"l", gapKey(high)}[rng.IntN(2)]
-				back, limit := rng.IntN(2) == 0, 1+rng.IntN(2)*rng.IntN(50)
-				want := slices.DeleteFunc(slices.Sorted(maps.Keys(model)), func(key string) bool { return !model[key] || key < from || key >= to })
+				from := []string{"k", gapKey(low)}[rng.IntN(2)]
+				to := []string{"l", gapKey(high)}[rng.IntN(2)]
+				back := rng.IntN(2) == 0
+				limit := 1 + rng.IntN(2)*rng.IntN(50)
+				want := slices.Sorted(maps.Keys(model))
+				want = slices.DeleteFunc(want, func(key string) bool { return !model[key] || key < from || key >= to })
 				if back {
 					slices.Reverse(want)
 				}
 				if got := firstKeys(t, s, from, to, back, limit); !slices.Equal(got, want[:min(limit, len(want))]) {
-					t.Fatalf("seed %d, step %d: from %s to %s, back %v: got %q, want the first %d of %q", seed, step, from, to, back, got, limit, want)
+					t.Fatalf("seed %d, step %d: from %s to %s, back %v: got %q, want the first %d of %q",
+						seed, step, from, to, back, got, limit, want)
 				}
 			}
 			if g := &s.engine.gaps; g.ranges.Bytes() > g.bytesMax || len(g.scans) > 0 {
@@ -96,7 +102,8 @@ func TestScansAroundGapsMatchAMap(t *testing.T) {
 
 func TestScansSeekOverTombstones(t *testing.T) {
 	// The keys from low to high are deleted before the rounds start.
-	const low, high, rounds, stepsPerRound = 10_000, 20_000, 200, 4 * gapSteps
+	const low, high = 10_000, 20_000
+	const rounds, stepsPerRound = 200, 128
 	type round struct {
 		puts     []int
 		from, to string
@@ -122,7 +129,8 @@ func TestScansSeekOverTombstones(t *testing.T) {
 				r := next(i)
 				var puts, deletions []rows.Op
 				for _, n := range r.puts {
-					puts, deletions = append(puts, opsOn(rows.Put, n, n+1)...), append(deletions, opsOn(rows.Delete, n, n+1)...)
+					puts = append(puts, opsOn(rows.Put, n, n+1)...)
+					deletions = append(deletions, opsOn(rows.Delete, n, n+1)...)
 				}
 				must(t, write(t, s, false, puts...))
 				if got := firstKeys(t, s, r.from, r.to, r.back, 32); len(got) != len(puts) {
@@ -142,7 +150,8 @@ func storeWithGap(t *testing.T) *Store {
 	t.Helper()
 	s := open(t, Config{FS: Memory(), DisableCompactions: true})
 	must(t, write(t, s, false, opsOn(rows.Delete, 0, 100)...))
-	if readRows(t, s); s.engine.gaps.ranges.Empty() {
+	readRows(t, s)
+	if s.engine.gaps.ranges.Empty() {
 		t.Fatal("the scan left no gap")
 	}
 	return s
@@ -206,7 +215,9 @@ func TestSnapshotSeesRowsInLaterGaps(t *testing.T) {
 	view := s.Snapshot()
 	defer view.Close()
 	must(t, write(t, s, false, opsOn(rows.Delete, 0, 100)...))
-	if now, then := len(readRows(t, s)), len(readRows(t, view)); now != 0 || then != 100 {
+	now := len(readRows(t, s))
+	then := len(readRows(t, view))
+	if now != 0 || then != 100 {
 		t.Errorf("the store has %d rows, and the snapshot %d", now, then)
 	}
 }

@@ -127,7 +127,8 @@ func (s *KeyRanges[V]) with(n, added *rangeNode[V]) *rangeNode[V] {
 		added.left, added.right = s.split(n, added.From)
 		return added
 	}
-	if n = s.own(n); added.From < n.From {
+	n = s.own(n)
+	if added.From < n.From {
 		n.left = s.with(n.left, added)
 	} else {
 		n.right = s.with(n.right, added)
@@ -139,7 +140,8 @@ func (s *KeyRanges[V]) without(n *rangeNode[V], from string) *rangeNode[V] {
 	if n.From == from {
 		return s.join(n.left, n.right)
 	}
-	if n = s.own(n); from < n.From {
+	n = s.own(n)
+	if from < n.From {
 		n.left = s.without(n.left, from)
 	} else {
 		n.right = s.without(n.right, from)
@@ -151,7 +153,8 @@ func (s *KeyRanges[V]) split(n *rangeNode[V], key string) (less, greater *rangeN
 	if n == nil {
 		return nil, nil
 	}
-	if n = s.own(n); n.From < key {
+	n = s.own(n)
+	if n.From < key {
 		n.right, greater = s.split(n.right, key)
 		return n, greater
 	}

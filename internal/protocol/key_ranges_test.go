@@ -19,7 +19,8 @@ func TestKeyRangesMatchAnArray(t *testing.T) {
 	var versions []version
 	for value := 1; value < 1000; value++ {
 		from := rng.IntN(keys)
-		to, set := min(from+rng.IntN(7)-1, keys), value
+		to := min(from+rng.IntN(7)-1, keys)
+		set := value
 		if rng.IntN(3) == 0 {
 			set = 0
 			s.Remove(key(from), key(to))
@@ -42,7 +43,8 @@ func TestKeyRangesMatchAnArray(t *testing.T) {
 			}
 		}
 	}
-	if s.Remove("", key(keys)); !s.Empty() || s.Bytes() != 0 {
+	s.Remove("", key(keys))
+	if !s.Empty() || s.Bytes() != 0 {
 		t.Errorf("%d bytes remain", s.Bytes())
 	}
 }

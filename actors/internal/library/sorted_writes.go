@@ -107,7 +107,8 @@ func (s *SortedWrites) Scan(below ScanFunc, from, to []byte, reverse bool, visit
 		m.to = afterAllKeys
 	}
 	end := m.to
-	if m.start = m.from; reverse {
+	m.start = m.from
+	if reverse {
 		m.start, end = m.to, m.from
 	}
 	m.next = writes.First(m.from, m.to, reverse)
@@ -178,7 +179,8 @@ func (m *merge) visitBelow(key, value []byte) bool {
 		default:
 			m.skipped++
 			m.hidden++
-			if m.jumps = m.hidden == hiddenMax; m.jumps {
+			m.jumps = m.hidden == hiddenMax
+			if m.jumps {
 				m.pass()
 			}
 			return !m.jumps
@@ -195,7 +197,8 @@ func (m *merge) pass() {
 	} else {
 		m.from = w.To
 	}
-	m.next, m.hidden = m.writes.First(m.from, m.to, m.reverse), 0
+	m.next = m.writes.First(m.from, m.to, m.reverse)
+	m.hidden = 0
 	if w.Value.Deleted {
 		m.skipped++
 	} else {
@@ -211,7 +214,8 @@ func (m *merge) yield(key, value []byte) bool {
 			m.joinRun(string(key))
 		}
 	}
-	m.skipped, m.last = 0, append(m.last[:0], key...)
+	m.skipped = 0
+	m.last = append(m.last[:0], key...)
 	m.ended = !m.visit(key, value)
 	return !m.ended
 }

@@ -55,7 +55,8 @@ func (s *shelf) write(bucket, key, value string) {
 		op.Kind = rows.Delete
 	}
 	s.log = append(s.log, op)
-	s.overlay.Add([]*messages.BucketWrite{{Bucket: bucket, Key: []byte(key), Value: op.Value, Deleted: value == ""}}, new(uint64(len(s.log))))
+	w := &messages.BucketWrite{Bucket: bucket, Key: []byte(key), Value: op.Value, Deleted: value == ""}
+	s.overlay.Add([]*messages.BucketWrite{w}, new(uint64(len(s.log))))
 }
 
 func (s *shelf) clear() {
@@ -95,9 +96,11 @@ func TestBucketScansMatchAMap(t *testing.T) {
 	const keys = 120
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		s, model := newShelf(), map[string]map[string]string{"q": {}, "q2": {}}
+		s := newShelf()
+		model := map[string]map[string]string{"q": {}, "q2": {}}
 		for step := range 300 {
-			bucket, low := []string{"q", "q", "q2"}[rng.IntN(3)], rng.IntN(keys)
+			bucket := []string{"q", "q", "q2"}[rng.IntN(3)]
+			low := rng.IntN(keys)
 			switch action := rng.IntN(100); {
 			case action < 40:
 				value := []string{"", fmt.Sprint(step)}[rng.IntN(2)]
@@ -113,8 +116,10 @@ func TestBucketScansMatchAMap(t *testing.T) {
 				s.clear()
 				model = map[string]map[string]string{"q": {}, "q2": {}}
 			default:
-				from, to := []string{"", numbered(low)}[rng.IntN(2)], []string{"", numbered(low + rng.IntN(keys))}[rng.IntN(2)]
-				reverse, limit := rng.IntN(2) == 0, 1+rng.IntN(2)*rng.IntN(keys)
+				from := []string{"", numbered(low)}[rng.IntN(2)]
+				to := []string{"", numbered(low + rng.IntN(keys))}[rng.IntN(2)]
+				reverse := rng.IntN(2) == 0
+				limit := 1 + rng.IntN(2)*rng.IntN(keys)
 				var got, want []string
 				for _, key := range slices.Sorted(maps.Keys(model[bucket])) {
 					if value := model[bucket][key]; value != "" && key >= from && (to == "" || key < to) {
@@ -139,8 +144,10 @@ func TestBucketScansMatchAMap(t *testing.T) {
 				} else {
 					err = s.buckets.Scan(bucket, []byte(from), []byte(to), reverse, visit)
 				}
-				if want = want[:min(limit, len(want))]; err != nil || !slices.Equal(got, want) {
-					t.Fatalf("seed %d, step %d: from %q to %q, reverse %v: got %q, %v, want %q", seed, step, from, to, reverse, got, err, want)
+				want = want[:min(limit, len(want))]
+				if err != nil || !slices.Equal(got, want) {
+					t.Fatalf("seed %d, step %d: from %q to %q, reverse %v: got %q, %v, want %q",
+						seed, step, from, to, reverse, got, err, want)
 				}
 			}
 		}
@@ -211,7 +218,8 @@ func TestFirstEntryReadsFewLargeValues(t *testing.T) {
 		s.write("q", numbered(i), string(make([]byte, size)))
 	}
 	s.flush()
-	if s.first(t, "", false); s.bytes != size {
+	s.first(t, "", false)
+	if s.bytes != size {
 		t.Errorf("read %d bytes for an entry of %d", s.bytes, size)
 	}
 }
@@ -225,7 +233,9 @@ func TestScanAllocatesNothingForUnwrittenWrites(t *testing.T) {
 		}
 		return testing.AllocsPerRun(10, func() { s.first(t, "", false) })
 	}
-	if few, many := allocations(10), allocations(1000); many > few+5 {
+	few := allocations(10)
+	many := allocations(1000)
+	if many > few+5 {
 		t.Errorf("a scan makes %v allocations beside 10 writes, and %v beside 1,000", few, many)
 	}
 }

@@ -40,7 +40,8 @@ func (o *Overlay) Add(writes []*messages.BucketWrite, at *uint64) {
 		o.writes = map[string]overlaid{}
 	}
 	for _, w := range writes {
-		name, write := overlayKey(w.GetBucket(), w.GetKey()), library.Write{Value: w.GetValue(), Deleted: w.GetDeleted()}
+		name := overlayKey(w.GetBucket(), w.GetKey())
+		write := library.Write{Value: w.GetValue(), Deleted: w.GetDeleted()}
 		o.writes[name] = overlaid{write, at}
 		o.sorted.Add(w.GetBucket(), name[len(w.GetBucket())+1:], write)
 	}

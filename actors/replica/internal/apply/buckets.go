@@ -20,7 +20,8 @@ func (pt *Partition) Buckets(id actors.ActorID) *rows.Buckets {
 // ReaderBuckets is Buckets for an actor that is read again after each of its turns. It adds only the new turns to the
 // overlay of the last call, so the caller must have stopped using that call's result.
 func (pt *Partition) ReaderBuckets(id actors.ActorID) *rows.Buckets {
-	turns, c := pt.unwritten.turnsOf(id), &pt.unwritten.recent
+	turns := pt.unwritten.turnsOf(id)
+	c := &pt.unwritten.recent
 	if len(turns) == 0 {
 		return pt.Buckets(id)
 	}
