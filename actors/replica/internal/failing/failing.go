@@ -50,8 +50,8 @@ type Record struct {
 	Failures int
 	// RetryNow ends the pause before the next attempt.
 	RetryNow func()
-	// Behind returns the later sends that wait for this send; nil for timers and tasks.
-	Behind func() []*Record
+	// Behind has the later sends that wait for this send; nil for timers and tasks.
+	Behind Queue
 	// DiscardsBehind is set if an operator has discarded those too.
 	DiscardsBehind bool
 
@@ -61,6 +61,13 @@ type Record struct {
 	// discard makes the next attempt after a failure end the work without a handler.
 	discard bool
 	waiting []*operation
+}
+
+// Queue is work that waits behind failing work.
+type Queue interface {
+	Count() int
+	// Records returns a record for each piece, oldest first. It creates those that are missing.
+	Records() []*Record
 }
 
 // Discarded is the rejection of work that an operator discarded.

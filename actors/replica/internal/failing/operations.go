@@ -86,7 +86,7 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 			op.result.Found = append(op.result.Found, r.Work.GetId())
 		} else if discard && r.Behind != nil {
 			r.DiscardsBehind = true
-			all = append(all, r.Behind()...)
+			all = append(all, r.Behind.Records()...)
 		}
 		for _, r := range all {
 			op.result.Pending++
@@ -107,7 +107,7 @@ func (l *List) answer(op *operation) {
 	for _, r := range list[:min(len(list), limit-len(op.result.GetWork()))] {
 		w := proto.CloneOf(r.Work)
 		if r.Behind != nil {
-			w.Behind = uint64(len(r.Behind()))
+			w.Behind = uint64(r.Behind.Count())
 		}
 		op.result.Work = append(op.result.Work, w)
 	}

@@ -122,7 +122,7 @@ func (o *Outbox) takeSlot(s *outgoingSend) (shared.Slot, bool) {
 
 // window is how far deliveries may run ahead of the oldest undelivered send.
 func (st *stream) window(l *shared.Limits) uint64 {
-	mayBeStuck := len(st.sends) > 0 && (st.sends[0].failure.Reason() != "" || st.sends[0].ofTopic())
+	mayBeStuck := len(st.sends) > 0 && (st.sends[0].hasFailed() || st.sends[0].ofTopic())
 	if mayBeStuck && st.rejected < rejectedMax {
 		return failingWindow * uint64(l.SendWindow)
 	}

@@ -45,6 +45,9 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		o.env.Reached("a topic took back a failing message")
 		s.takenBack, pause = true, 0
 	}
+	if f.Discarding() && !s.discard { // a whole backlog may be discarded, one send after the other
+		pause = 0
+	}
 	s.retryAt = o.env.Tick + pause
 	s.pausedUntil = s.retryAt
 	if s.ofTopic() {
@@ -79,16 +82,39 @@ func (o *Outbox) setFailure(st *stream, s *outgoingSend, f *failing.Record) {
 		s.retryAt, s.pausedUntil = 0, 0
 		o.wakeSoon(st)
 	}
-	s.failure.Behind = func() []*failing.Record {
-		var later []*failing.Record
-		for next := o.last[s.pair()]; next != nil && next != s; next = next.after {
-			if next.runsBehindFailure() {
-				later = append(later, o.failureOf(st, next))
-			}
+	s.failure.Behind = sendsBehind{o, st, s}
+}
+
+// sendsBehind are the sends in memory that wait for a failing one, and have a handler to run.
+type sendsBehind struct {
+	outbox *Outbox
+	stream *stream
+	send   *outgoingSend
+}
+
+func (b sendsBehind) newestFirst(yield func(*outgoingSend) bool) {
+	for next := b.outbox.last[b.send.pair()]; next != nil && next != b.send; next = next.after {
+		if next.runsBehindFailure() && !yield(next) {
+			return
 		}
-		slices.Reverse(later)
-		return later
 	}
+}
+
+// Count implements failing.Queue.
+func (b sendsBehind) Count() (count int) {
+	for range b.newestFirst {
+		count++
+	}
+	return count
+}
+
+// Records implements failing.Queue.
+func (b sendsBehind) Records() (records []*failing.Record) {
+	for s := range b.newestFirst {
+		records = append(records, b.outbox.failureOf(b.stream, s))
+	}
+	slices.Reverse(records)
+	return records
 }
 
 // givesUp reports whether a send has failed so often that it ends as rejected. Only a send with IfRejected

@@ -40,6 +40,15 @@ func (r *redelivery) bytes() int {
 	return failureBytes + len(w.GetKey()) + len(w.GetName()) + len(w.GetPayload())
 }
 
+// nothingBehind is the queue of a redelivery. Only its topic has the later messages, and it discards them if the operator asks.
+type nothingBehind struct{}
+
+// Count implements failing.Queue.
+func (nothingBehind) Count() int { return 0 }
+
+// Records implements failing.Queue.
+func (nothingBehind) Records() []*failing.Record { return nil }
+
 // awaitRedelivery takes over the failures of a message, if the attempt has taken it back.
 func (ts *Topics) awaitRedelivery(a *Attempt) {
 	s := a.send
@@ -53,7 +62,7 @@ func (ts *Topics) awaitRedelivery(a *Attempt) {
 		ts.failing.Forget(r.record) // the topic's timer ends the pause
 		return
 	}
-	r.record.Behind = func() []*failing.Record { return nil }
+	r.record.Behind = nothingBehind{}
 	r.record.RetryNow = func() { ts.checks.move(r, min(r.checkAt, ts.env.Tick)) }
 	r.checkAt = ts.env.Tick
 	if r.backsOff {

@@ -133,6 +133,9 @@ func (s *outgoingSend) pair() pair {
 // hasPredecessor reports whether the previous send between the same actors is undelivered.
 func (s *outgoingSend) hasPredecessor() bool { return s.after != nil && !s.after.delivered }
 
+// hasFailed reports whether an attempt has failed. A discard also gives records to the sends behind a failing one.
+func (s *outgoingSend) hasFailed() bool { return s.failure.Reason() != "" }
+
 // waitsForPredecessor reports whether the receiver would probably refuse a send, because the previous one is not ahead of it.
 // After a refusal, a send follows the next attempt of its predecessor. If it waited for that delivery instead, each refused send
 // would take a commit of its own.
@@ -143,7 +146,7 @@ func (s *outgoingSend) waitsForPredecessor() bool {
 	p := s.after
 	// A topic may be about to take the predecessor back.
 	refused := s.refusedAt >= p.startedAs || (s.refusedAt != 0 && s.ofTopic())
-	return !p.inFlight || refused || p.failure != nil || s.failure != nil
+	return !p.inFlight || refused || p.hasFailed() || s.hasFailed()
 }
 
 func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }
