@@ -79,15 +79,16 @@ var backlogCases = []backlogCase{
 		fill: atOneActor(func(_ *backlog, tx itemTurn, i int) { compute.Go(tx, itemOf(i), consume) }),
 	},
 	{
-		// A new master reads all prepared turns. But a node refuses those beyond its memory, here about 320.
+		// A new master reads all prepared turns. But a master refuses further ones once those of a second are stalled.
 		name: "prepared turns", small: 400,
-		limits: func(l *replica.Limits) { l.ActivationBytes = 1 << 20 },
 		fill: func(b *backlog) {
 			b.pause = b.hold(there)
 			b.effect = func(tx itemTurn, i int) { consume.Send(tx, b.key(there, i), itemOf(i), actors.Atomic()) }
 			for i := range b.n {
 				b.submit(b.masterOf(there), b.command(b.key(here, 1+i), "Produce", i))
-				if i%100 == 0 {
+				if i < 400 && i%15 == 0 { // the first 400 take more than a second
+					b.ticks(1)
+				} else if i%100 == 0 {
 					b.settle()
 				}
 			}

@@ -120,13 +120,14 @@ func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messa
 	if len(e.Atomic) > 0 && t.req.Call.GetCause().GetReport() != nil {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: protocol.AtomicInReport}
 	}
-	if len(e.Atomic) > 0 && !rn.transactions.hasRoom(t) {
-		if t.Atomic == nil {
-			rn.env.Transactions.Overloaded.Add(1)
-		}
-		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
-			Message: "the node of the actor's master has no memory for more transactions (--memory); nothing was changed; retry later",
+	if len(e.Atomic) > 0 {
+		if why := rn.transactions.refusal(t, e.Atomic[0]); why != "" {
+			if t.Atomic == nil {
+				rn.env.Transactions.Overloaded.Add(1)
+			}
+			return &messages.Reply{
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs, Message: why + "; nothing was changed; retry later",
+			}
 		}
 	}
 	return rn.tasks.RefuseNew(a.ID.Kind, e.Works, t.req.Call.GetCause())

@@ -55,6 +55,8 @@ type transactions struct {
 	hurried []*preparedTurn
 	// delayed are the turns that start again at the next tick.
 	delayed []*preparedTurn
+	// stalledAt has the partitions that get no further transactions; see stalled_partitions.go.
+	stalledAt map[uint64]bool
 	// usage is the master's part of shared.Totals.Prepared.
 	usage shared.Usage
 }
@@ -431,6 +433,7 @@ func (ts *transactions) ticked() {
 		}
 	}
 	ts.open = slices.DeleteFunc(ts.open, func(p *preparedTurn) bool { return !p.undecided() })
+	ts.findStalledPartitions()
 	for _, p := range ts.open {
 		if p.retryAt != 0 && p.retryAt <= ts.env.Tick {
 			ts.deliver(p)
