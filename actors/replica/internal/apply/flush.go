@@ -53,6 +53,8 @@ const (
 	flushedActors = 8192
 	// createdActors are enough to share the cost of a write that does not depend on its size.
 	createdActors = 128
+	// largeAppliedRow is the size from which the applied row is worth waiting for more changes.
+	largeAppliedRow = 1 << 20
 )
 
 // Writing reports whether a write of rows is pending.
@@ -204,10 +206,19 @@ func (s *State) FlushDue(logBytes int) bool {
 		// entries, and keeps the log long.
 		quiet, read := s.Applied == p.seen, s.recent.turns != nil
 		late := s.env.Tick-p.wroteAt >= limits.BusyFlushTicks || logBytes > limits.LogBytesMax
-		due = due || quiet || read || late || p.coming.mostlyNew()
+		due = due || late || ((quiet || read || p.coming.mostlyNew()) && !s.appliedRowDominates())
 		p.seen = s.Applied
 	}
 	return due
+}
+
+// appliedRowDominates reports whether a write would mostly repeat the numbers of streams, which the applied row has all of.
+func (s *State) appliedRowDominates() bool {
+	streams := 0
+	for _, pt := range s.partitions {
+		streams += len(pt.lastSends)
+	}
+	return streams*lastSendBytes > max(largeAppliedRow, s.progress.bytes)
 }
 
 // mostlyNew reports whether the changes are those of many new actors, such as runs of workflows. A later write would

@@ -50,7 +50,7 @@ type groupTotals struct {
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
 	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
 	g.next = cloneApplied(base)
-	g.kinds, g.newSends = map[string]uint64{}, map[sendID]newSend{}
+	g.kinds, g.newSends = map[string]uint64{}, make(map[sendID]newSend, partitions[0].undeliveredInGroup)
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
 	}
@@ -141,6 +141,6 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 	for _, kind := range slices.Sorted(maps.Keys(g.kinds)) {
 		g.next.Kinds = append(g.next.Kinds, &messages.KindVersion{Kind: kind, Version: g.kinds[kind]})
 	}
-	g.partitions[0].Base = g.next
+	g.partitions[0].Base, g.partitions[0].undeliveredInGroup = g.next, len(g.newSends)
 	return ops
 }

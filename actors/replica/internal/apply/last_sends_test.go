@@ -70,3 +70,21 @@ func TestWriteAllocatesNothingForEachStream(t *testing.T) {
 		t.Errorf("a write allocates %v times with 10 streams, and %v times with 1,000", few, many)
 	}
 }
+
+func TestLargeAppliedRowIsWrittenLessOften(t *testing.T) {
+	writes := func(streams int) (count int) {
+		f := newFixture(t)
+		f.partitions[1].lastSends = make(lastSends, streams)
+		for f.env.Tick = 1; f.env.Tick <= 4*f.limits.BusyFlushTicks; f.env.Tick++ {
+			if f.Waiting() == 0 {
+				f.commit(&turn{})
+			}
+			if f.FlushDue(0) {
+				count += len(f.flush())
+			}
+		}
+		return count
+	}
+	f := newFixture(t)
+	f.check("writes with few and with many streams", "10,3", writes(1000), writes(100_000))
+}

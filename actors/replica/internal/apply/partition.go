@@ -36,6 +36,8 @@ type Partition struct {
 	lastSends lastSends
 	// changedActors and changedRows count the actors and the other operations in the last write of rows.
 	changedActors, changedRows int
+	// undeliveredInGroup counts the new sends in that write, for the whole group. Only the first partition has it.
+	undeliveredInGroup int
 }
 
 func newPartitions(env *shared.Env, base *messages.AppliedRow, unwritten *Unwritten) []*Partition {
