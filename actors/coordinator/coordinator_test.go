@@ -192,7 +192,8 @@ func TestOlderTickDoesNotTurnTheTimeBack(t *testing.T) {
 	w := newWorld(t, Limits{}, nil)
 	w.tick(10)
 	w.send(&call.Tick{Now: w.now() - testTick, Number: w.ticks - 1})
-	if got, want := w.call(&messages.Call{Id: 1, TimeoutMs: 1}).Deadline, w.now()+1e6; got != want {
+	want := w.now() + 1e6
+	if got := w.call(&messages.Call{Id: 1, TimeoutMs: 1}).Deadline; got != want {
 		t.Errorf("the deadline is %d, want %d", got, want)
 	}
 }

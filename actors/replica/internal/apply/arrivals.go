@@ -39,7 +39,8 @@ const (
 func (c *changes) addArrival(t *messages.Turn, index uint64) bool {
 	id := t.GetRequest()
 	hasMore := t.Rejection != nil || t.Fenced || t.ReplyApart || t.Content != 0
-	if hasMore || id.GetLowWater() == 0 || id.GetSequence() < id.GetLowWater() || id.GetSequence()-id.GetLowWater() > arrivalLead {
+	nearMark := id.GetLowWater() > 0 && id.GetSequence() >= id.GetLowWater() && id.GetSequence()-id.GetLowWater() <= arrivalLead
+	if hasMore || !nearMark {
 		return false
 	}
 	a := arrival{

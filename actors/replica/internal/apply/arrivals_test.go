@@ -43,7 +43,8 @@ func randomAnswer(rng *rand.Rand, newest map[uint64]uint64) *turn {
 	newest[source]++
 	lead := []uint64{0, 0, 1, 2, 2 * arrivalLead}[rng.IntN(5)]
 	t := answered(key, stream(source), newest[source], newest[source]-min(lead, newest[source]))
-	t.Digest, t.SoleAnswer = rng.Uint64N(3), lead == 0 && rng.IntN(4) > 0
+	t.Digest = rng.Uint64N(3)
+	t.SoleAnswer = lead == 0 && rng.IntN(4) > 0
 	if rng.IntN(15) == 0 {
 		t.Rejection = &messages.Rejection{Message: "no"}
 	}
@@ -57,8 +58,10 @@ func ordinaryName(stream []byte) []byte {
 
 func TestArrivalsLeaveTheUsualRows(t *testing.T) {
 	for seed := range uint64(50) {
-		rng, newest := rand.New(rand.NewPCG(seed, 0)), map[uint64]uint64{}
-		f, ordinary := newFixture(t), newFixture(t)
+		rng := rand.New(rand.NewPCG(seed, 0))
+		newest := map[uint64]uint64{}
+		f := newFixture(t)
+		ordinary := newFixture(t)
 		for range 100 {
 			turn := randomAnswer(rng, newest)
 			f.commit(turn)
@@ -113,7 +116,8 @@ func TestStreamThatEndsWithASoleAnswerIsNotRead(t *testing.T) {
 
 func TestArrivalsAllocateNothingForEachStream(t *testing.T) {
 	const streams = 1000
-	f, e := newFixture(t), &entry{}
+	f := newFixture(t)
+	e := &entry{}
 	for source := range uint64(streams) {
 		e.Turns = append(e.Turns, sole("a", stream(source), 1))
 	}

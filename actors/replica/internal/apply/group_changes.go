@@ -50,7 +50,8 @@ type groupTotals struct {
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
 	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
 	g.next = cloneApplied(base)
-	g.kinds, g.newSends = map[string]uint64{}, make(map[sendID]newSend, partitions[0].undeliveredInGroup)
+	g.kinds = map[string]uint64{}
+	g.newSends = make(map[sendID]newSend, partitions[0].undeliveredInGroup)
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
 	}

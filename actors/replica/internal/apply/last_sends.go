@@ -78,7 +78,8 @@ func (l lastSends) lacking(sent []sendNumber) (count int) {
 		for len(l) > 0 && l[0].to < n.to {
 			l = l[1:]
 		}
-		if (len(l) == 0 || l[0].to > n.to) && (i == 0 || sent[i-1].to != n.to) {
+		repeated := i > 0 && sent[i-1].to == n.to
+		if !repeated && (len(l) == 0 || l[0].to > n.to) {
 			count++
 		}
 	}
@@ -89,7 +90,8 @@ func (l lastSends) messages() []*messages.Delivered {
 	if len(l) == 0 {
 		return nil
 	}
-	list, values := make([]*messages.Delivered, len(l)), make([]messages.Delivered, len(l))
+	list := make([]*messages.Delivered, len(l))
+	values := make([]messages.Delivered, len(l))
 	for i, n := range l {
 		list[i] = &values[i]
 		list[i].Partition, list[i].Sequence = n.to, n.sequence
@@ -112,7 +114,8 @@ func (l lastSends) encodeIn(part *messages.AppliedRow) []byte {
 		if field > lastSendsField {
 			break
 		}
-		b, rest = append(b, rest[:size]...), rest[size:]
+		b = append(b, rest[:size]...)
+		rest = rest[size:]
 	}
 	for _, n := range l {
 		b = append(b, lastSendsField<<3|byte(protowire.BytesType), 0) // the length always fits into one byte
@@ -133,6 +136,7 @@ func cloneApplied(row *messages.AppliedRow) *messages.AppliedRow {
 	shallow.ProtoReflect().SetUnknown(row.ProtoReflect().GetUnknown())
 	shallow.LastSends, shallow.Others = nil, nil
 	clone := proto.CloneOf(shallow)
-	clone.LastSends, clone.Others = row.GetLastSends(), slices.Clone(row.GetOthers())
+	clone.LastSends = row.GetLastSends()
+	clone.Others = slices.Clone(row.GetOthers())
 	return clone
 }

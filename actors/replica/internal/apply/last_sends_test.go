@@ -45,7 +45,8 @@ func TestLastSendsAreEncodedAsProtobufDoes(t *testing.T) {
 			part.LastSends = nil
 			whole := proto.CloneOf(part)
 			whole.LastSends = list.messages()
-			if got, want := list.encodeIn(part), encoded(whole); !bytes.Equal(got, want) {
+			want := encoded(whole)
+			if got := list.encodeIn(part); !bytes.Equal(got, want) {
 				t.Errorf("%s: got %x, want %x", name, got, want)
 			}
 		}
@@ -66,7 +67,8 @@ func TestWriteAllocatesNothingForEachStream(t *testing.T) {
 		})
 	}
 	// The pool of spare changes makes the count vary a little.
-	if few, many := allocations(10), allocations(1000); many > few+50 {
+	few := allocations(10)
+	if many := allocations(1000); many > few+50 {
 		t.Errorf("a write allocates %v times with 10 streams, and %v times with 1,000", few, many)
 	}
 }

@@ -58,7 +58,8 @@ func (c *changes) finishSends(ops []rows.Op) []rows.Op {
 	c.sent = slices.Compact(c.sent) // a restore may repeat a number
 	for _, number := range c.sent {
 		if s, undelivered := c.group.newSends[sendID{c.space, number}]; undelivered {
-			ops = append(ops, rows.PutMessage(rows.SendKey(c.space, number.to, number.sequence), fillSend(&c.group.storedSend, s.from, s.send)))
+			key := rows.SendKey(c.space, number.to, number.sequence)
+			ops = append(ops, rows.PutMessage(key, fillSend(&c.group.storedSend, s.from, s.send)))
 		}
 	}
 	c.pt.lastSends = c.pt.lastSends.with(c.sent)
