@@ -64,7 +64,7 @@ func RunSteps(t *testing.T, path string, rewrite bool, start func(*testing.T) fu
 					continue
 				}
 				text, want, _ := strings.Cut(line, " => ")
-				got := abridge(take(parseStep(t, text)))
+				got := abridge(take(ParseStep(t, text)))
 				if got != want && !rewrite {
 					t.Fatalf("%s:%d: %s\n got: %s\nwant: %s", path, first+i, text, got, want)
 				}
@@ -81,7 +81,8 @@ func RunSteps(t *testing.T, path string, rewrite bool, start func(*testing.T) fu
 	}
 }
 
-func parseStep(t *testing.T, text string) Step {
+// ParseStep returns the step in a line without events.
+func ParseStep(t *testing.T, text string) Step {
 	words := strings.Fields(text)
 	s := Step{t: t, Verb: words[0], Options: map[string]string{}}
 	for _, word := range words[1:] {

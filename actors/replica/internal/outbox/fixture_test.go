@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -36,6 +37,8 @@ type fixture struct {
 	// erased maps the tags of erased actors to their names.
 	erased                    map[uint32]string
 	otherSends, otherFailures shared.Usage
+	// checkAttempt, if set, sees each attempt.
+	checkAttempt func(*messages.Send, *messages.Delivery)
 	// events are those of the current step, and began is its first tick.
 	events []string
 	began  uint64
@@ -182,6 +185,9 @@ func (f *fixture) submit(c *messages.Call, done func(*messages.Reply)) {
 	if !proto.Equal(got, f.sent[name]) && d.GetGiveUp() != failing.Discarded {
 		f.t.Errorf("%s arrives as {%v}, want {%v}", name, got, f.sent[name])
 	}
+	if f.checkAttempt != nil {
+		f.checkAttempt(got, d)
+	}
 	f.event("%s%s%s", name, unlessZero(" after %d", d.GetAfter()), unlessZero(" gives up (%s)", firstWords(d.GetGiveUp())))
 	f.attempts = append(f.attempts, attemptInFlight{name, done})
 }
@@ -287,13 +293,17 @@ func (f *fixture) checkInvariants() {
 		}
 		if t := st.tail; t != nil {
 			undelivered += t.count
+			counted := 0
 			senders += min(len(t.senders), 1) * sendersBytes
 			for id, n := range t.senders {
 				waiting[id] += n
+				counted += n
 				senders += senderBytes + len(id.Key)
 			}
 			f.require(len(t.unwritten) == 0 || t.unwritten[0].index > f.state.Stored, "a tail drops its written sends")
 			f.require(len(t.unwritten) == 0 || f.unwritten.has(st), "a write of rows finds the unwritten sends")
+			f.require(t.lacksSenders || counted == t.count, "a tail counts each send for its sender")
+			f.require(slices.IsSortedFunc(t.unwritten, compareUnwritten), "a tail keeps the order of its unwritten sends")
 			f.require(t.inherited == nil || f.uncounted.has(st), "an inheritance gets counted")
 		}
 		if st.borrows {
@@ -308,7 +318,10 @@ func (f *fixture) checkInvariants() {
 		f.require(st.inFlight == inFlight, "a stream counts its sends")
 		f.require(st.bytes == bytes && st.rejected == rejected && st.creditBytes == creditBytes, "a stream counts its bytes")
 		f.require(len(st.sends) == 0 || st.done < st.sends[0].send.GetSequence(), "the low-water mark passes no open send")
-		f.require(len(st.exempt) == 0 || slices.Contains(st.sends, st.exempt[0]), "exempt sends are in memory")
+		for _, s := range st.exempt {
+			f.require(slices.Contains(st.sends, s), "exempt sends are in memory")
+		}
+		f.require(!st.borrows || len(st.sends) <= 1, "a loan is for one send")
 		for _, q := range f.queues() {
 			i := slices.Index(q.streams, st)
 			f.require(q.has(st) == (i >= 0) && !slices.Contains(q.streams[i+1:], st), "a stream knows its queues, and is in each once")
@@ -322,6 +335,8 @@ func (f *fixture) checkInvariants() {
 	f.require(f.count == count && f.streamCount == streams, "the outbox counts its sends and streams")
 	f.require(f.loaded == loaded && f.loans == loans, "the outbox counts the streams with memory")
 	f.require(maps.Equal(f.waiting, waiting) && maps.Equal(f.inFlightTo, inFlightTo), "the outbox counts by actor")
+	// The reply to a later send may have overtaken that to a send which its receiver has ended.
+	maps.DeleteFunc(last, func(p pair, s *outgoingSend) bool { return f.last[p] == nil && f.open[nameOf(s.send)] == nil })
 	f.require(maps.Equal(f.last, last), "last has the newest send of each pair")
 	f.require(len(f.topics.checks) == len(f.topics.redeliveries), "each redelivery has a check")
 	for _, s := range f.unstored {
@@ -330,6 +345,10 @@ func (f *fixture) checkInvariants() {
 	for _, k := range f.topics.redeliveries {
 		f.require(f.topics.checks[k.index] == k, "a redelivery knows its place")
 	}
+}
+
+func compareUnwritten(a, b unwrittenSend) int {
+	return cmp.Compare(a.send.GetSequence(), b.send.GetSequence())
 }
 
 func (f *fixture) queues() []*streamQueue {
@@ -350,6 +369,7 @@ func (f *fixture) drain() {
 		f.tick()
 	}
 	f.flush()
+	f.tick()
 	f.checkInvariants()
 	f.events = nil
 	f.operate(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)
@@ -357,6 +377,7 @@ func (f *fixture) drain() {
 	f.require(len(f.open) == 0, "all sends have arrived")
 	f.require(len(f.events)+f.streamCount == 0, "no failure, stream or row is left")
 	f.require(len(f.unstored)+f.ready.len() == 0 && f.reread == 0, "no work is left")
+	f.require(f.roomQueue.len() == 0, "no stream waits for memory")
 	f.set("others", 0)
 	f.set("redeliveries", 0)
 	f.require(f.env.Sends.Load() == len(f.numbers)*numbersBytes && f.env.Redeliveries.Load() == 0, "only the numbers take memory")

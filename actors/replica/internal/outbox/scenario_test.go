@@ -33,6 +33,7 @@ var rewrite = flag.Bool("rewrite", false, "write the actual events into the scen
 //
 //	set NAME=N...           change Limits; the level; the bytes of other groups' sends (others) and redeliveries
 //	throttle                leave the outbox eight slots
+//	scan N                  let a tick follow a list of N rows in one pass
 //	send FROM TO [SORT]     commit a send; see newSend. With count=N, a * in the names stands for 1 to N
 //	REPLY [SEND]            answer the oldest attempt of a send, or all attempts; see replies
 //	tick N [REPLY]          let time pass, and answer the new attempts
@@ -47,7 +48,7 @@ var rewrite = flag.Bool("rewrite", false, "write the actual events into the scen
 //
 // The invariants must hold after each step. In the end, all receivers recover, and nothing may be lost or left.
 func TestScenarios(t *testing.T) {
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	system := newSystem()
 	for _, name := range []string{"delivery", "failures", "memory", "credit", "load", "erasures", "topics"} {
 		testkit.RunSteps(t, "testdata/"+name+".txt", *rewrite, func(t *testing.T) func(testkit.Step) []string {
 			f := newFixture(t, system)
@@ -61,6 +62,10 @@ func TestScenarios(t *testing.T) {
 			}
 		})
 	}
+}
+
+func newSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 }
 
 var replies = map[string]*messages.Reply{
@@ -86,6 +91,12 @@ func (f *fixture) step(s testkit.Step) {
 		for name := range s.Options {
 			f.set(name, s.Int(name, 0))
 		}
+	case "scan":
+		f.env.Scanned(s.Number(0))
+		f.env.Tick++
+		f.Tick()
+		f.Pump()
+		f.event("%d sends in that pass", f.Count())
 	case "throttle":
 		f.env.Throttle = shared.Throttle{}
 	case "send":
@@ -264,6 +275,8 @@ func (f *fixture) show(s testkit.Step) {
 	case "mark":
 		send := f.sent[s.Arg(1)]
 		f.event("%d", f.stream(streamID{offsetOf(send.GetFromKey()), send.GetPartition()}).done+1)
+	case "credit":
+		f.event("%d bytes of %d streams", f.env.SendsOnCredit.Load(), f.env.StreamsOnCredit.Load())
 	case "ready":
 		f.env.Tick++
 		f.Tick()
