@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life soak race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench effectbench fuzz sim seeds plants mistakes reach model docs dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all dev check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients pages web chat nats postgres nginx s3 protoactor upgrade life soak race quickrace slow stress mutants long lint lintmodules ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench effectbench savinabench fuzz sim seeds plants mistakes reach model docs dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GO_TEST       := bash .ci/explain $(GO) test
@@ -79,7 +79,7 @@ QUICK_FLAGS ?= -tags=pebblegozstd -gcflags=all=-dwarf=false '-ldflags=$(QUICK_LI
 # An outer make may have added them already.
 USER_FLAGS  := $(strip $(subst $(QUICK_FLAGS),,$(shell $(GO) env GOFLAGS)))
 export GOFLAGS := $(QUICK_FLAGS) $(USER_FLAGS)
-bench scalebench writebench effectbench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
+bench scalebench writebench effectbench savinabench build builds image profile release publish: export GOFLAGS := $(USER_FLAGS)
 
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
@@ -356,6 +356,10 @@ effectbench: ## price each effect of a turn beside PostgreSQL and JetStream, wit
 	GOBIN='$(TMP)' $(GO) install github.com/nats-io/nats-server/v2@v2.15.2
 	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
 	@exec '$(TMP)/writebench' -effects all -warmup 500ms -duration 2s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
+
+savinabench: ## run the programs of examples/savina beside Proto.Actor, with writebench's flags ARGS
+	cd internal/dev/writebench && $(GO) build -mod=mod -o '$(TMP)/writebench' .
+	@exec '$(TMP)/writebench' -savina all -warmup 200ms -duration 2s $(ARGS)
 
 fuzz: ## divide BUDGET=30 minutes among the fuzz targets
 	GO=$(GO) .ci/fuzz $(or $(BUDGET),30)

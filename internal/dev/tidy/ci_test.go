@@ -24,7 +24,7 @@ var notChecks = map[string][]string{
 	"runs other targets":      {"all", "check", "nightly"},
 	"a console block runs it": {"dev"},
 	"builds or publishes":     {"build", "release", "publish", "image", "package"},
-	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench"},
+	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench", "savinabench"},
 	"helps with the source":   {"help", "clean"},
 	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
 }

@@ -3,7 +3,8 @@
 // Writebench compares Ringmaster with etcd, PostgreSQL, Restate, Proto.Actor and Centrifuge: durable writes, reads, transfers,
 // workflows, broadcasts and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
 // Each run starts a new cluster of three processes. Run it with "make writebench". With -effects, or as "make effectbench", it
-// prices each effect of a turn instead, beside PostgreSQL and JetStream.
+// prices each effect of a turn instead, beside PostgreSQL and JetStream. With -savina, or as "make savinabench", it runs the
+// programs of examples/savina with and without a tag, beside Proto.Actor's package remote, which stores nothing.
 //
 // The comparison takes about 15 minutes. By default, a run lasts 4 s after a warm-up of 2 s. The systems take turns, and each
 // ratio divides the rates of one round. Values are new random text, so compression doesn't help. Except in the routed rows, two
@@ -22,6 +23,7 @@
 //	make writebench ARGS='-rows go/4KiB/256,workflow/10/64 -runs 1'
 //	make writebench ARGS='-rows ask/64/256,protoactor-ask/64/256'
 //	make effectbench ARGS='-effects plain,lookup -alone -node-flags "--partitions 2048"'
+//	make savinabench ARGS='-savina skynet:1000000 -runs 1'
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
@@ -55,6 +57,7 @@ const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/6
 type options struct {
 	rows              string
 	effects           []effect
+	savina            []savinaJob
 	runs, keys, cores int
 	warmup, duration  time.Duration
 	alone             bool
@@ -72,6 +75,8 @@ func main() {
 		busyNode()
 	case len(args) > 1 && args[0] == "member":
 		protoactorMember(args[1], args[2:])
+	case len(args) > 1 && args[0] == "remote":
+		remoteMember(args[1], args[2:])
 	case len(args) > 1 && args[0] == "crowd":
 		crowdPart(args[1], args[2:])
 	default:
@@ -94,6 +99,11 @@ func parseFlags() (options, error) {
 			o.effects, err = parseEffects(s)
 			return err
 		})
+	flag.Func("savina", "instead of rows, run these `programs` as NAME or NAME:SIZE, separated by commas, or all:\n"+
+		strings.Join(savinaNames(), ", "), func(s string) (err error) {
+		o.savina, err = parseSavina(s)
+		return err
+	})
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
 	flag.IntVar(&o.cores, "cores", 0, "configure Ringmaster's nodes for this many cores, and extrapolate their ceiling; implies -alone")
@@ -127,6 +137,8 @@ func parseFlags() (options, error) {
 		return o, errors.New("-runs, -keys and -duration must be positive")
 	case o.effects != nil && (o.keys != tallies || o.cores > 0 || o.regions != nil):
 		return o, errors.New("-effects works without -keys, -cores and -regions")
+	case o.savina != nil && (o.effects != nil || o.cores > 0 || o.regions != nil):
+		return o, errors.New("-savina works without -effects, -cores and -regions")
 	case o.cores > 0 && o.duration%time.Second != 0:
 		return o, errors.New("with -cores, -duration must be whole seconds")
 	}
@@ -154,6 +166,9 @@ func compare() error {
 	defer stop()
 	if o.effects != nil {
 		return priceEffects(ctx, o)
+	}
+	if o.savina != nil {
+		return compareSavina(ctx, o)
 	}
 	rows, err := parseRows(o.rows, o.alone || o.cores > 0)
 	if err != nil {

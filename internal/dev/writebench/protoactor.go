@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-var protoactor = &system{name: "Proto.Actor", start: startProtoactor}
+var protoactor = &system{name: "Proto.Actor", start: startProtoactorAs("member")}
 
 // memberReady is what a member prints when it serves.
 const memberReady = "the member is ready"
@@ -41,8 +41,12 @@ func (addresses fixedMembers) StartClient(c *virtual.Cluster) error { return add
 
 func (fixedMembers) Shutdown(bool) error { return nil }
 
+func quietActorSystem() *actor.ActorSystem {
+	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+}
+
 func (addresses fixedMembers) cluster(own string, kinds ...*virtual.Kind) *virtual.Cluster {
-	s := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	s := quietActorSystem()
 	s.ID = own
 	at := netip.MustParseAddrPort(own)
 	listen := remote.Configure(at.Addr().String(), int(at.Port()))
@@ -67,14 +71,19 @@ func protoactorMember(own string, all fixedMembers) {
 	select {}
 }
 
-func startProtoactor(ctx context.Context, _ options, c *cluster) error {
+// startProtoactorAs returns the start of a system whose nodes are this program with a subcommand.
+func startProtoactorAs(subcommand string) func(context.Context, options, *cluster) error {
+	return func(ctx context.Context, _ options, c *cluster) error { return startProtoactor(ctx, subcommand, c) }
+}
+
+func startProtoactor(ctx context.Context, subcommand string, c *cluster) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	c.addresses = c.listeners(0)
 	for i, address := range c.addresses {
-		if err := c.spawn(nodeNames[i], self, append([]string{"member", address}, c.addresses...)...); err != nil {
+		if err := c.spawn(nodeNames[i], self, append([]string{subcommand, address}, c.addresses...)...); err != nil {
 			return err
 		}
 	}
