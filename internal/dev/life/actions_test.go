@@ -77,6 +77,7 @@ var actions = []action{
 	{name: "pause", run: (*life).pause, commands: []string{"pause"}, crash: true},
 	{name: "pause and resume tasks", run: (*life).pauseTasks, commands: []string{"resume"}, crash: true},
 	{name: "discard", run: (*life).discard, commands: []string{"failing discard"}, crash: true},
+	{name: "drain a backlog", run: (*life).drainBacklog},
 	{name: "fork", run: (*life).fork, commands: []string{"workflow start", "workflow signal", "workflow fork"}, crash: true},
 	{name: "cancel a run", run: (*life).cancelRun, commands: []string{"workflow cancel"}, crash: true},
 	{name: "skip events", run: (*life).skipEvents, commands: []string{"subscription skip", "subscription resend"}, crash: true},

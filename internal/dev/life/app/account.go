@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -107,7 +108,7 @@ func (r Release) account() *actors.Behavior {
 	if r.Number%2 == 1 {
 		options = append(options, actors.Index("balance"))
 	}
-	return actors.Define(Accounts, append(options, accountRelations()...)...)
+	return actors.Define(Accounts, slices.Concat(options, accountRelations(), accountQueues())...)
 }
 
 // book records an effect. One that happens twice shows in the entry.
