@@ -35,10 +35,7 @@ type format6 struct {
 }
 
 // upgradeFormat6 lets each program continue what the other has stored.
-func upgradeFormat6(t *testing.T, release testkit.Release, level uint32) {
-	const folder = "internal/dev/life/app"
-	older := release.Build(t, folder+"/program", folder)
-	newer := testkit.Build(t, folder+"/program")
+func upgradeFormat6(t *testing.T, older, newer string, level uint32) {
 	u := restoreWithRelations(t, older, "mixed", "rolled-back", "finalized")
 	u.level = level
 	u.failCrowd()

@@ -51,7 +51,11 @@ func TestUpgrade(t *testing.T) {
 				t.Run("format 5", func(t *testing.T) { upgradeFormat5(t, release, level) })
 			}
 			if level >= reconciliationLevel {
-				t.Run("format 6", func(t *testing.T) { upgradeFormat6(t, release, level) })
+				const folder = "internal/dev/life/app"
+				olderApp := release.Build(t, folder+"/program", folder)
+				newerApp := testkit.Build(t, folder+"/program")
+				t.Run("format 6", func(t *testing.T) { upgradeFormat6(t, olderApp, newerApp, level) })
+				t.Run("backlogs", func(t *testing.T) { upgradeBacklogs(t, olderApp, newerApp) })
 			}
 		})
 	}
