@@ -66,7 +66,7 @@ type Record struct {
 // Queue is work that waits behind failing work.
 type Queue interface {
 	Count() int
-	// Records returns a record for each piece, oldest first. It creates those that are missing.
+	// Records returns a record for each piece. It creates those that are missing.
 	Records() []*Record
 }
 

@@ -54,6 +54,5 @@ func (o *Outbox) repayIfStalled(st *stream) {
 		o.setCreditBytes(st, head, 0)
 		o.borrow(st)
 		o.settleLoan(st, o.nextAttemptAt(st, head))
-		o.wakeSoon(st)
 	}
 }

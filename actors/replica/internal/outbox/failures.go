@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"math/bits"
-	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -113,7 +112,6 @@ func (b sendsBehind) Records() (records []*failing.Record) {
 	for s := range b.newestFirst {
 		records = append(records, b.outbox.failureOf(b.stream, s))
 	}
-	slices.Reverse(records)
 	return records
 }
 

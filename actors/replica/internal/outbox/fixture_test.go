@@ -96,15 +96,18 @@ func (f *fixture) load() {
 	f.env.Wake()
 }
 
+// noteFailure recovers from the panic that restarts a replica.
+func (f *fixture) noteFailure() {
+	switch p := recover(); {
+	case strings.Contains(fmt.Sprint(p), "read undelivered sends"):
+		f.event("the replica fails")
+	case p != nil:
+		f.t.Errorf("panic: %v", p)
+	}
+}
+
 func (f *fixture) receive(ctx actor.Context) {
-	defer func() {
-		switch p := recover(); {
-		case strings.Contains(fmt.Sprint(p), "read undelivered sends"):
-			f.event("the replica fails")
-		case p != nil:
-			f.t.Errorf("panic: %v", p)
-		}
-	}()
+	defer f.noteFailure()
 	switch m := ctx.Message().(type) {
 	case *shared.Wakeup:
 		f.env.Woken = false
@@ -304,6 +307,7 @@ func (f *fixture) checkInvariants() {
 			f.require(len(t.unwritten) == 0 || f.unwritten.has(st), "a write of rows finds the unwritten sends")
 			f.require(t.lacksSenders || counted == t.count, "a tail counts each send for its sender")
 			f.require(slices.IsSortedFunc(t.unwritten, compareUnwritten), "a tail keeps the order of its unwritten sends")
+			f.require(t.inherited == nil || t.inherited.ahead == t.count-f.sentAfter(st.id, t.inherited.to), "an inheritance knows its place")
 			f.require(t.inherited == nil || f.uncounted.has(st), "an inheritance gets counted")
 		}
 		if st.borrows {
@@ -327,6 +331,9 @@ func (f *fixture) checkInvariants() {
 			f.require(q.has(st) == (i >= 0) && !slices.Contains(q.streams[i+1:], st), "a stream knows its queues, and is in each once")
 		}
 	}
+	for tick := range f.wakeups.at {
+		f.require(tick > f.wakeups.done, "past wakeups are forgotten")
+	}
 	for offset, p := range f.partitions {
 		f.require(p.undelivered == byPartition[offset], "the outbox counts by partition")
 	}
@@ -345,6 +352,16 @@ func (f *fixture) checkInvariants() {
 	for _, k := range f.topics.redeliveries {
 		f.require(f.topics.checks[k.index] == k, "a redelivery knows its place")
 	}
+}
+
+// sentAfter counts the committed sends of a stream after a number.
+func (f *fixture) sentAfter(id streamID, sequence uint64) (count int) {
+	for _, s := range f.sent {
+		if id == (streamID{offsetOf(s.GetFromKey()), s.GetPartition()}) && s.GetSequence() > sequence {
+			count++
+		}
+	}
+	return count
 }
 
 func compareUnwritten(a, b unwrittenSend) int {

@@ -54,7 +54,6 @@ func (o *Outbox) settleLoan(st *stream, retryAt uint64) {
 			return
 		}
 		o.returnToTail(st, 0)
-		st.credit = 0
 		st.paused = max(st.paused, retryAt)
 	}
 	st.borrows = false

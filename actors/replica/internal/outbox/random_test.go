@@ -14,25 +14,30 @@ import (
 func TestRandomBacklogs(t *testing.T) {
 	system := newSystem()
 	for seed := range uint64(100) {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			f := newFixture(t, system)
-			f.checkAttempt = f.requireSafe
-			r := rand.New(rand.NewPCG(seed, 0))
-			memory := pick(r, 1, 20_000, 200_000)
-			f.take(fmt.Sprintf("set SendBytes=%d others=%d SendWindow=%d SendsToOne=%d ScanRows=%d",
-				memory, pick(r, 0, memory), pick(r, 2, 8, 32), pick(r, 1, 4, 64), pick(r, 1, 20, 1000)))
-			for range 100 {
-				f.takeRandomStep(r, memory)
-			}
-			for start := f.env.Tick; len(f.open) > 0; f.take("tick 1") {
-				f.require(f.env.Tick < start+10_000, "all sends arrive")
-				for len(f.attempts) > 0 {
-					f.answerInOrder(0, "ok")
-				}
-			}
-			f.drain()
-		})
+		f := newFixture(t, system)
+		f.checkAttempt = f.requireSafe
+		t.Log("seed", seed)
+		f.takeRandomSteps(rand.New(rand.NewPCG(seed, 0)))
+		if t.Failed() {
+			return
+		}
 	}
+}
+
+func (f *fixture) takeRandomSteps(r *rand.Rand) {
+	memory := pick(r, 1, 20_000, 200_000)
+	f.take(fmt.Sprintf("set SendBytes=%d others=%d SendWindow=%d SendsToOne=%d ScanRows=%d",
+		memory, pick(r, 0, memory), pick(r, 2, 8, 32), pick(r, 1, 4, 64), pick(r, 1, 20, 1000)))
+	for range 100 {
+		f.takeRandomStep(r, memory)
+	}
+	for start := f.env.Tick; len(f.open) > 0; f.take("tick 1") {
+		f.require(f.env.Tick < start+10_000, "all sends arrive")
+		for len(f.attempts) > 0 {
+			f.answerInOrder(0, "ok")
+		}
+	}
+	f.drain()
 }
 
 func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

@@ -96,7 +96,7 @@ func (f *fixture) step(s testkit.Step) {
 		f.env.Tick++
 		f.Tick()
 		f.Pump()
-		f.event("%d sends in that pass", f.Count())
+		f.event("%d sends in that pass, further scans %t", f.Count(), f.env.MayScan())
 	case "throttle":
 		f.env.Throttle = shared.Throttle{}
 	case "send":
@@ -300,6 +300,7 @@ func (f *fixture) show(s testkit.Step) {
 		}
 		slices.Sort(f.events)
 	case "tails":
+		defer f.noteFailure()
 		f.event("%v", maps.Collect(f.NewestInTails(offsetOf(id.Key), id)))
 		for range f.NewestInTails(offsetOf(id.Key), id) {
 			break // an iterator that continues would panic

@@ -146,7 +146,7 @@ func (s *outgoingSend) waitsForPredecessor() bool {
 	p := s.after
 	// A topic may be about to take the predecessor back.
 	refused := s.refusedAt >= p.startedAs || (s.refusedAt != 0 && s.ofTopic())
-	return !p.inFlight || refused || p.hasFailed() || s.hasFailed()
+	return !p.inFlight || refused || p.hasFailed()
 }
 
 func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }

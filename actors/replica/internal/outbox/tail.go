@@ -59,9 +59,6 @@ func (o *Outbox) addToTail(st *stream, s *messages.Send, index uint64) {
 	t.count++
 	t.newest = s.GetSequence()
 	t.kind = cmp.Or(t.kind, s.GetKind())
-	if rest := t.inherited; rest != nil {
-		rest.to = min(rest.to, s.GetSequence()-1)
-	}
 	if index != inStore {
 		t.unwritten = append(t.unwritten, unwrittenSend{s, index})
 		o.unwritten.push(st)
