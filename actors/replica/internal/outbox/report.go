@@ -3,6 +3,7 @@ package outbox
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -52,6 +53,8 @@ type stalledSends struct {
 	// It holds until a tick, or until half of count sends are delivered.
 	until uint64
 	count int
+	// No waiting send was queued before the tick oldest.
+	oldest uint64
 }
 
 // visitsPerTick limits the mean cost of QueuedBefore.
@@ -60,28 +63,39 @@ const visitsPerTick = 1000
 // QueuedBefore counts the undelivered sends that this master got before a tick, by their receivers' kinds. A tail counts under the
 // kind of the send that it waits for. The count visits every stream, so for a large backlog it may be some seconds old.
 func (o *Outbox) QueuedBefore(tick uint64) map[string]uint64 {
+	if tick <= o.stalled.oldest {
+		return nil
+	}
 	if o.env.Tick < o.stalled.until && o.count > o.stalled.count/2 {
 		return o.stalled.byKind
 	}
-	byKind, visits := map[string]uint64{}, o.streamCount
+	byKind, visits, oldest := map[string]uint64{}, o.streamCount, o.env.Tick
 	for st := range o.allStreams {
-		visits += st.countQueuedBefore(tick, byKind)
+		kind, queued := st.head()
+		oldest = min(oldest, queued)
+		if queued < tick {
+			visits += st.countQueuedBefore(tick, kind, byKind)
+		}
 	}
-	o.stalled = stalledSends{byKind: byKind, until: o.env.Tick + uint64(visits/visitsPerTick), count: o.count}
+	o.stalled = stalledSends{byKind: byKind, until: o.env.Tick + uint64(visits/visitsPerTick), count: o.count, oldest: oldest}
 	return byKind
 }
 
-// countQueuedBefore is QueuedBefore for one stream. It returns the number of sends that it has visited.
-func (st *stream) countQueuedBefore(tick uint64, byKind map[string]uint64) int {
-	if t := st.tail; t != nil && t.count > 0 {
-		kind, queued := t.kind, t.markedAt
-		if len(st.sends) > 0 {
-			kind = st.sends[0].send.GetKind()
-			queued = st.sends[0].queued
-		}
-		if queued < tick {
-			byKind[kind] += uint64(t.count)
-		}
+// head returns the receiver's kind of a stream's oldest send, and the tick at which it was queued.
+func (st *stream) head() (kind string, queued uint64) {
+	switch {
+	case len(st.sends) > 0:
+		return st.sends[0].send.GetKind(), st.sends[0].queued
+	case st.tail != nil:
+		return st.tail.kind, st.tail.markedAt
+	}
+	return "", math.MaxUint64
+}
+
+// countQueuedBefore is QueuedBefore for one stream, whose head has a kind. It returns the number of sends that it has visited.
+func (st *stream) countQueuedBefore(tick uint64, kind string, byKind map[string]uint64) int {
+	if st.tail != nil && st.tail.count > 0 {
+		byKind[kind] += uint64(st.tail.count)
 	}
 	for i, s := range st.sends {
 		if s.queued >= tick {
