@@ -3,6 +3,7 @@ package master
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -230,4 +231,14 @@ func TestStreamsBeyondTheirMemoryKeepTheirOrder(t *testing.T) {
 func onlyNumbers(bytes, streams int) bool {
 	const numbersBytes = 64
 	return bytes >= 0 && bytes <= streams*numbersBytes && bytes%numbersBytes == 0
+}
+
+func TestInspectionMentionsTheSendsOfAnActorWithoutState(t *testing.T) {
+	h := newHub(t, 1<<20, 2)
+	h.scatter()
+	read := &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "hub", Key: "hub"}}}
+	got := h.call(&messages.Call{Question: read})
+	if got.GetCode() != messages.Code_CODE_NOT_FOUND || !strings.Contains(got.GetMessage(), "no state, but undelivered sends (2)") {
+		t.Errorf("got %v", got.Reply)
+	}
 }

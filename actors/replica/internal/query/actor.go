@@ -49,12 +49,17 @@ func (r *Reader) inspect(pt *apply.Partition, ask *messages.ReadActor, anywhere 
 		return state, err
 	}
 	locked := r.master.Locked(id)
-	if err == nil {
-		state.Sends = r.master.PendingSends(pt, id)
-		state.Locked = locked
-	} else if locked != nil && actors.CodeOf(err) == actors.CodeNotFound {
+	sends := r.master.PendingSends(pt, id)
+	switch {
+	case err == nil:
+		state.Sends, state.Locked = sends, locked
+	case actors.CodeOf(err) != actors.CodeNotFound:
+	case locked != nil:
 		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
 			"%s does not exist yet; it is locked by a transaction that waits for partition %d", id, locked.GetPartition())}
+	case sends.GetTotal() > 0:
+		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
+			"%s has no state, but undelivered sends (%d); 'ringmaster failing' lists those that fail", id, sends.GetTotal())}
 	}
 	return state, err
 }
