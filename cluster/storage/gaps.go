@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -42,7 +44,7 @@ const (
 // gaps are the ranges that are known to have no rows.
 type gaps struct {
 	bytesMax int
-	// changes counts the commits that have cut or ended gaps.
+	// changes grows whenever keys leave the gaps. That includes evictions, because no later commit notices a put into such a gap.
 	changes atomic.Uint64
 	// steps counts the keys that scans have read from Pebble, with tombstones and old versions.
 	steps atomic.Uint64
@@ -156,6 +158,7 @@ func (g *gaps) evict() {
 	for g.ranges.Bytes() > g.bytesMax {
 		gap := cmp.Or(g.ranges.After(g.evicted), g.ranges.After(""))
 		g.evicted = gap.To
+		g.changes.Add(1)
 		g.ranges.Remove(gap.From, gap.To)
 	}
 }
@@ -178,27 +181,36 @@ func (g *gaps) add(from, to string) {
 type gapScan struct {
 	gaps     *gaps
 	from, to string
-	// known are the gaps at its start, and changes is the count at that time.
-	known   protocol.KeyRangesView[int]
-	changes uint64
+	// known are gaps in which its iterator sees no row.
+	known protocol.KeyRangesView[int]
 	// putFrom and putTo enclose the puts to its range that it may have missed. putTo is empty if there are none. The
 	// lock of gaps guards both.
 	putFrom, putTo string
 }
 
-// beginScan must precede the creation of a scan's iterator, and end must follow the scan.
-func (g *gaps) beginScan(from, to []byte) *gapScan {
-	s := &gapScan{gaps: g, from: string(from), to: string(to)}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	s.known = g.ranges.Snapshot()
-	s.changes = g.changes.Load()
-	g.scans = append(g.scans, s)
-	return s
+// newIter begins a scan with an iterator from open. Unless it fails, the caller must end the scan.
+func (g *gaps) newIter(from, to []byte, open func() (*pebble.Iterator, error)) (*pebble.Iterator, *gapScan, error) {
+	for {
+		s := &gapScan{gaps: g, from: string(from), to: string(to)}
+		// The lock does not cover open, which may sort all range deletions of the memtable while commits wait.
+		g.mu.Lock()
+		s.known = g.ranges.Snapshot()
+		changes := g.changes.Load()
+		g.scans = append(g.scans, s)
+		g.mu.Unlock()
+		it, err := open()
+		if err == nil && changes == g.changes.Load() {
+			return it, s, nil
+		}
+		s.end()
+		if err == nil {
+			err = it.Close() // it may see rows in the known gaps
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
 }
-
-// outdated reports whether an iterator that exists by now may see rows in the known gaps.
-func (s *gapScan) outdated() bool { return s.changes != s.gaps.changes.Load() }
 
 func (s *gapScan) end() {
 	g := s.gaps

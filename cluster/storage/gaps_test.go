@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
@@ -151,8 +153,8 @@ func storeWithGap(t *testing.T) *Store {
 	s := open(t, Config{FS: Memory(), DisableCompactions: true})
 	must(t, write(t, s, false, opsOn(rows.Delete, 0, 100)...))
 	readRows(t, s)
-	if s.engine.gaps.ranges.Empty() {
-		t.Fatal("the scan left no gap")
+	if g := &s.engine.gaps; g.ranges.Empty() || g.steps.Load() < 100 {
+		t.Fatal("the scan left no gap, or has not counted its steps")
 	}
 	return s
 }
@@ -171,24 +173,109 @@ func TestRefilledGapLeavesFewParts(t *testing.T) {
 	}
 }
 
+// waysToAdd make rows visible.
+var waysToAdd = map[string]func(t *testing.T, s *Store, puts ...rows.Op){
+	"commit": func(t *testing.T, s *Store, puts ...rows.Op) { must(t, write(t, s, false, puts...)) },
+	"commits in reverse": func(t *testing.T, s *Store, puts ...rows.Op) {
+		for _, op := range slices.Backward(puts) {
+			must(t, write(t, s, false, op))
+		}
+	},
+	"table": func(t *testing.T, s *Store, puts ...rows.Op) {
+		b := s.NewBulk()
+		addTo(t, b, puts...)
+		b.Submit()
+		must(t, write(t, s, false))
+	},
+	"commit after an eviction": func(t *testing.T, s *Store, puts ...rows.Op) {
+		g := &s.engine.gaps
+		bytesMax := g.bytesMax
+		g.bytesMax = 0
+		g.evict()
+		g.bytesMax = bytesMax
+		must(t, write(t, s, false, puts...))
+	},
+}
+
 func TestGapOmitsRowsThatItsScanMissed(t *testing.T) {
-	for name, add := range map[string]func(*Store){
-		"put": func(s *Store) { must(t, write(t, s, false, put(gapKey(50), ""))) },
-		"table": func(s *Store) {
-			b := s.NewBulk()
-			addTo(t, b, put(gapKey(50), ""))
-			b.Submit()
-			must(t, write(t, s, false))
-		},
-	} {
+	for name, add := range waysToAdd {
 		s := open(t, Config{FS: Memory(), DisableCompactions: true})
 		must(t, write(t, s, false, append(opsOn(rows.Delete, 1, 100), put(gapKey(0), ""))...))
 		must(t, s.Scan([]byte("k"), []byte("l"), func(_, _ []byte) error {
-			add(s)
+			add(t, s, put(gapKey(30), ""), put(gapKey(60), ""))
 			return nil
 		}))
-		if got := readRows(t, s); len(got) != 2 {
-			t.Errorf("after a %s during a scan, the rows are %q", name, got)
+		if got := readRows(t, s); len(got) != 3 {
+			t.Errorf("%s during a scan: the rows are %q", name, got)
+		}
+	}
+}
+
+func TestIteratorSeesNoRowInItsGaps(t *testing.T) {
+	for name, add := range waysToAdd {
+		s := storeWithGap(t)
+		added := false
+		it, scan, err := s.engine.gaps.newIter([]byte("k"), []byte("l"), func() (*pebble.Iterator, error) {
+			if !added {
+				added = true
+				add(t, s, put(gapKey(50), ""))
+			}
+			return s.engine.db.NewIter(nil)
+		})
+		must(t, err)
+		if gap := scan.known.First(gapKey(50), gapKey(50)+"\x00", false); gap != nil {
+			t.Errorf("%s: the scan would skip a row in the gap %+v", name, gap)
+		}
+		scan.end()
+		must(t, it.Close())
+		if n := len(s.engine.gaps.scans); n > 0 {
+			t.Errorf("%s: %d scans are left", name, n)
+		}
+	}
+}
+
+func TestGapTakesKeysThatStartOthers(t *testing.T) {
+	s := storeWithGap(t)
+	must(t, write(t, s, false, put("k1", ""), put("k1", ""), put("k1\x00", ""), put("k11", "")))
+	if got := readRows(t, s); len(got) != 3 {
+		t.Errorf("the rows are %q", got)
+	}
+}
+
+func TestScansWithoutGapsSeeNewRows(t *testing.T) {
+	logs := []byte{prefixLogs}
+	for name, span := range map[string][2][]byte{"logs": {logs, rows.PrefixEnd(logs)}, "no limit": {[]byte("k"), nil}} {
+		s := open(t, Config{FS: Memory(), DisableCompactions: true})
+		for _, kind := range []rows.OpKind{rows.Delete, rows.Put} {
+			ops := opsOn(kind, 0, 100)
+			for i := range ops {
+				ops[i].Key = slices.Concat(span[0], ops[i].Key)
+			}
+			must(t, write(t, s, false, ops...))
+			count := 0
+			must(t, s.Scan(span[0], span[1], func(_, _ []byte) error {
+				count++
+				return nil
+			}))
+			if kind == rows.Put && count != len(ops) {
+				t.Errorf("%s: the scan found %d rows", name, count)
+			}
+		}
+	}
+}
+
+func TestScanThatFailsLeavesNoGapBehindItsError(t *testing.T) {
+	fs := Memory()
+	s := openAt(t, fs, repairFormat)
+	path := ingestRows(t, s, 1)
+	const deleted = 500
+	for i := range deleted {
+		must(t, write(t, s, false, rows.Op{Kind: rows.Delete, Key: []byte(tableKey(i))}))
+	}
+	change(t, fs, path, garble(300<<10, 310<<10)) // the parity file repairs this
+	for range 2 {
+		if got := len(readRows(t, s)); got != tableRows-deleted {
+			t.Errorf("the scan found %d rows", got)
 		}
 	}
 }
@@ -196,12 +283,7 @@ func TestGapOmitsRowsThatItsScanMissed(t *testing.T) {
 func TestGapOmitsTheRunningCommit(t *testing.T) {
 	s := storeWithGap(t)
 	g := &s.engine.gaps
-	early := g.beginScan([]byte("k"), []byte("l"))
 	g.beginCommit([]*rows.Write{{Ops: opsOn(rows.Put, 50, 51)}})
-	if !early.outdated() {
-		t.Error("a scan may use a gap that a commit has cut")
-	}
-	early.end()
 	readRows(t, s)
 	if gap := g.ranges.First(gapKey(50), gapKey(50)+"\x00", false); gap != nil {
 		t.Errorf("the gap %+v has a row that is about to become visible", gap)

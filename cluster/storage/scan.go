@@ -114,35 +114,18 @@ func (e *Engine) newIter(reader pebble.Reader, from, to []byte) (*pebble.Iterato
 		it, err := reader.NewIter(bounds)
 		return it, nil, err
 	}
-	for {
-		gaps := e.gaps.beginScan(from, to)
-		it, err := reader.NewIter(bounds)
-		if err == nil && !gaps.outdated() {
-			return it, gaps, nil
-		}
-		gaps.end()
-		if err == nil {
-			err = it.Close()
-		}
-		if err != nil {
-			return nil, nil, err
-		}
-	}
+	return e.gaps.newIter(from, to, func() (*pebble.Iterator, error) { return reader.NewIter(bounds) })
 }
 
 // visitAround visits the rows with from <= key < to. It seeks over the known gaps, and records new ones.
 func (e *Engine) visitAround(s *rowScan, it *pebble.Iterator, gaps *gapScan, from, to string) error {
 	// A run is the keys between two rows. Its cost is the steps of the iterator since runStart, and its seeks.
 	var runStart, seeks uint64
-	isFirst := true
 	// endRun ends a run at a row, or with nil at the end of the range.
 	endRun := func(row []byte) {
 		steps := it.Stats().InternalStats.PointCount
 		if steps-runStart+seeks*seekSteps >= gapSteps {
 			low, high := s.last, row
-			if isFirst {
-				low = nil
-			}
 			if s.back {
 				low, high = high, low
 			}
@@ -152,7 +135,7 @@ func (e *Engine) visitAround(s *rowScan, it *pebble.Iterator, gaps *gapScan, fro
 			}
 			gaps.found(gapFrom, cmp.Or(string(high), to))
 		}
-		runStart, seeks, isFirst = steps, 0, false
+		runStart, seeks = steps, 0
 	}
 	for restFrom, restTo := from, to; restFrom < restTo; seeks++ {
 		low, high := restFrom, restTo
