@@ -45,8 +45,15 @@ func randomAnswer(rng *rand.Rand, newest map[uint64]uint64) *turn {
 	t := answered(key, stream(source), newest[source], newest[source]-min(lead, newest[source]))
 	t.Digest = rng.Uint64N(3)
 	t.SoleAnswer = lead == 0 && rng.IntN(4) > 0
-	if rng.IntN(15) == 0 {
+	switch rng.IntN(30) {
+	case 0, 1:
 		t.Rejection = &messages.Rejection{Message: "no"}
+	case 2:
+		t.Fenced = true
+	case 3:
+		t.Content = 1
+	case 4:
+		t.Request.LowWater += 3 // the mark has passed the send while it ran
 	}
 	return t
 }
@@ -112,6 +119,33 @@ func TestStreamThatEndsWithASoleAnswerIsNotRead(t *testing.T) {
 	f.flush()
 	f.check("reads", "0", store.gets)
 	f.check("the session", "from 4 4=", f.session(stream(7)))
+}
+
+func TestSoleArrivalReplacesItsSession(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		// No master would mark this turn. The loss of answer 9 shows that the row was not read.
+		f.commit(answered("a", stream(7), 9, 1), sole("a", stream(7), 2), answered("a", stream(7), 3, 2))
+		f.check("the session", "from 2 2= 3=", f.session(stream(7)))
+	})
+}
+
+func TestArrivalOfAnOlderMasterHasATagOnlyIfItIsSole(t *testing.T) {
+	f := newFixture(t)
+	b := NewBatch(f.env, f.Base)
+	b.Add(1, &entry{Turns: []*turn{answered("a", stream(1), 1, 1), sole("a", stream(2), 1)}})
+	_, ops := b.Finish()
+	f.disk.Edit(ops...)
+	tag := func(source uint64) uint32 { return must(f.pt.StoredSession(stream(source))).Answers.Get(1).Actor }
+	f.check("unknown actors", "true,false", tag(1) == unknownActor, tag(2) == unknownActor)
+}
+
+func TestArrivalsCountAsUnwritten(t *testing.T) {
+	f := newFixture(t)
+	b := NewBatch(f.env, f.Base)
+	b.Add(1, &entry{Turns: []*turn{sole("a", stream(1), 1), sole("a", stream(1), 2), sole("a", stream(1), 3)}})
+	f.check("listed", "3", b.Patched()/arrivalBytes)
+	b.changes.of(0).settleArrivals()
+	f.check("settled", "true", b.Patched() == sessionOverhead+len(b.changes.of(0).soleAnswers[stream(1)]))
 }
 
 func TestArrivalsAllocateNothingForEachStream(t *testing.T) {

@@ -3,6 +3,7 @@ package apply
 import (
 	"bytes"
 	"math"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -35,6 +36,25 @@ func TestAppliedRowHasTheNewestNumberOfEachStream(t *testing.T) {
 			f.check("known and unknown streams", "3,0,0", pt.LastSend(5), pt.LastSend(6), pt.LastSend(10))
 			f.check("unused memory", "0", cap(pt.lastSends)-len(pt.lastSends))
 		})
+	}
+}
+
+func TestRestoreLowersNoNumber(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		f.commit(sends(0, 7, 9), sends(0, 8, 1))
+		restored := lastSends{{7, 6}, {8, 1}}
+		f.restore(backupOf(&messages.AppliedRow{LastSends: restored.messages()}, sampleRows()...)...)
+		f.flush()
+		f.check("the numbers", "[{7 9} {8 1}]", f.pt.lastSends)
+		f.check("the receivers", "[7 8],true,false", slices.Collect(f.pt.SentTo), f.pt.HasSent(), f.partitions[1].HasSent())
+	})
+}
+
+func TestAppliedRowKeepsUnknownFields(t *testing.T) {
+	row := &messages.AppliedRow{}
+	row.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1})
+	if got := cloneApplied(row); !proto.Equal(got, row) {
+		t.Errorf("the copy is %v", got)
 	}
 }
 
