@@ -2,6 +2,7 @@ package apply
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -121,6 +122,22 @@ func TestStreamThatEndsWithASoleAnswerIsNotRead(t *testing.T) {
 	f.check("the session", "from 4 4=", f.session(stream(7)))
 }
 
+func TestUnusualSoleAnswersOfAStreamHaveTheUsualRow(t *testing.T) {
+	for name, change := range map[string]func(*turn){
+		"no mark":     func(t *turn) { t.Request.LowWater = 0 },
+		"passed mark": func(t *turn) { t.Request.LowWater = 9 },
+	} {
+		f := newFixture(t)
+		for _, client := range []string{stream(7), string(ordinaryName(rows.SendSession(7)))} {
+			turn := sole("a", client, 1)
+			change(turn)
+			f.commit(turn)
+		}
+		list := stored[*messages.SessionRow](f)
+		f.check(name, fmt.Sprint(list[0].GetLowWater(), ",", len(list[0].GetAnswers())), list[1].GetLowWater(), len(list[1].GetAnswers()))
+	}
+}
+
 func TestSoleArrivalReplacesItsSession(t *testing.T) {
 	atAnyPace(t, func(f *fixture) {
 		// No master would mark this turn. The loss of answer 9 shows that the row was not read.
@@ -132,11 +149,11 @@ func TestSoleArrivalReplacesItsSession(t *testing.T) {
 func TestArrivalOfAnOlderMasterHasATagOnlyIfItIsSole(t *testing.T) {
 	f := newFixture(t)
 	b := NewBatch(f.env, f.Base)
-	b.Add(1, &entry{Turns: []*turn{answered("a", stream(1), 1, 1), sole("a", stream(2), 1)}})
+	b.Add(1, &entry{Turns: []*turn{answered("a", stream(1), 1, 1), sole("a", stream(2), 1), answered("a", stream(3), 1, 0)}})
 	_, ops := b.Finish()
 	f.disk.Edit(ops...)
 	tag := func(source uint64) uint32 { return must(f.pt.StoredSession(stream(source))).Answers.Get(1).Actor }
-	f.check("unknown actors", "true,false", tag(1) == unknownActor, tag(2) == unknownActor)
+	f.check("unknown actors", "true,false,true", tag(1) == unknownActor, tag(2) == unknownActor, tag(3) == unknownActor)
 }
 
 func TestArrivalsCountAsUnwritten(t *testing.T) {

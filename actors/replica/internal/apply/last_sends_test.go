@@ -50,6 +50,13 @@ func TestRestoreLowersNoNumber(t *testing.T) {
 	})
 }
 
+func TestFirstPartitionHasTheGroupsNewRow(t *testing.T) {
+	f := newFixture(t)
+	f.commit(sends(1, 7, 1))
+	f.flush()
+	f.check("the same row", "true", f.pt.Base == f.Base)
+}
+
 func TestAppliedRowKeepsUnknownFields(t *testing.T) {
 	row := &messages.AppliedRow{}
 	row.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1})

@@ -129,6 +129,24 @@ func TestAbortDeletesOnlyARestoreThatHasNotServed(t *testing.T) {
 	}
 }
 
+func TestAbortDeletesOnlyItsPartitionsSendsAndAnswers(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		f.restore(backupOf(&messages.AppliedRow{}, sampleRows()...)[0])
+		f.commit(sends(0, 7, 1), sends(1, 8, 1), sole("a", stream(7), 1))
+		f.restore(&messages.RestoreStep{Discard: true, Partition: 1, Backup: "b", Epoch: 3})
+		left := stored[*messages.Send](f)
+		f.check("sends, the receiver, session", "1,8,none", len(left), left[0].GetPartition(), f.session(stream(7)))
+	})
+}
+
+func TestRestoredSessionMergesWithEarlierArrivals(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		f.commit(sole("a", stream(7), 2))
+		f.restore(backupOf(&messages.AppliedRow{}, sessionRow(stream(7), 1, 7))...)
+		f.check("the session", "from 8", f.session(stream(7)))
+	})
+}
+
 func TestMergedSessionsLetNoRequestRunAgain(t *testing.T) {
 	atAnyPace(t, func(f *fixture) {
 		f.restore(backupOf(&messages.AppliedRow{}, sessionRow("numbers", 1, 7), sessionRow("numbers", 2, 4),

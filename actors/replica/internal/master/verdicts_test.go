@@ -227,6 +227,30 @@ func TestTicksExamineAPageOfFailingActors(t *testing.T) {
 	}
 }
 
+func TestTicksKeepUpWithNewFailingActors(t *testing.T) {
+	s := newSupervised(t)
+	for i := range examinedMax + 1 {
+		id := counterNamed(strconv.Itoa(i))
+		s.verdicts.actors[id] = &failureHistory{id: id, last: s.env.Tick}
+		s.verdicts.rotation = append(s.verdicts.rotation, s.verdicts.actors[id])
+	}
+	s.watch()
+	s.skipTicksOf(protocol.FailuresCountFor)
+	s.verdicts.add(s.child, "broken", false)
+	s.ticks(verdictTicks)
+	wantExactly(t, "actors with failures, and new ones", [2]int{len(s.verdicts.actors), s.verdicts.added}, [2]int{1, 0})
+}
+
+func TestEndedHistoryLeavesItsSuccessorAlone(t *testing.T) {
+	s := newSupervised(t)
+	s.verdicts.add(s.child, "old", false)
+	s.skipTicksOf(protocol.FailuresCountFor)
+	wantExactly(t, "failing", s.countsAsFailing(s.child.Key), false)
+	newer := s.verdicts.add(s.child, "new", false)
+	s.ticks(verdictTicks)
+	wantExactly(t, "the history", s.verdicts.actors[s.child], newer)
+}
+
 func TestWhichErrorsCountAsFailures(t *testing.T) {
 	const held = protocol.FailingAfter
 	for class, want := range map[guard.Class][6]int{
