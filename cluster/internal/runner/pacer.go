@@ -17,6 +17,9 @@ const (
 	// paceBusy is the number of wake-ups per second from which the loop counts as loaded. It then
 	// uses about a third of a core. Below that, saving CPU time is not worth any latency.
 	paceBusy = 20_000
+	// paceFree wake-ups of each pass don't count: one frame or finished write wakes an inbox and a replica. A chain of
+	// lone messages makes many such passes, and a delay would collect nothing, because the next message waits for this one.
+	paceFree = 2
 	// paceInterval is the shortest time between the starts of two passes of a loaded loop, and so
 	// the most that pacing delays a message. It is short compared to a commit, and collects at
 	// least eight wake-ups at paceBusy.
@@ -38,5 +41,5 @@ func (p *pacer) between(wakeups int) {
 	p.began = now
 	// Each pass counts in the exponential mean by its duration, which a coarse clock may report as 0.
 	share := min(1, took.Seconds()/paceMemory.Seconds())
-	p.rate += share * (float64(wakeups)/max(took, time.Microsecond).Seconds() - p.rate)
+	p.rate += share * (float64(max(wakeups-paceFree, 0))/max(took, time.Microsecond).Seconds() - p.rate)
 }

@@ -23,6 +23,10 @@ func TestPacer(t *testing.T) {
 		if got := passes(1000, 2, 200*time.Microsecond); got != want {
 			t.Errorf("a loop with little load took %v, want %v", got, want)
 		}
+		want = 200 * time.Millisecond
+		if got := passes(2000, 3, 100*time.Microsecond); got != want {
+			t.Errorf("a fast chain of lone messages took %v, want %v", got, want)
+		}
 		passes(2000, 20, 50*time.Microsecond)
 		want = 100 * paceInterval
 		if got := passes(100, 20, 50*time.Microsecond); got != want {
