@@ -252,6 +252,13 @@ func TestLostBlocksCostOnlyTheirRows(t *testing.T) {
 				t.Errorf("a deleted row: %v, %v; the damage is %v", found, err, s.Damage())
 			}
 			readDamage(t, older, tableKey(400))
+			newer := s.Snapshot()
+			_ = newer.Scan([]byte("k"), []byte("l"), func(key, _ []byte) error {
+				if bytes.Compare(key, lost[0].From) >= 0 {
+					t.Fatalf("a scan of a snapshot has passed the damage, and reached %s", key)
+				}
+				return nil
+			})
 
 			s = openAt(t, disk.Crash(0, nil).FS(), repairFormat)
 			readDamage(t, s, tableKey(401))

@@ -173,6 +173,17 @@ func TestRefilledGapLeavesFewParts(t *testing.T) {
 	}
 }
 
+func TestCutGapKeepsItsWidestParts(t *testing.T) {
+	const second = 5000
+	s := storeWithGap(t)
+	must(t, write(t, s, false, append(opsOn(rows.Put, 100, 200), opsOn(rows.Put, second, second+100)...)...))
+	for _, i := range []int{0, second - 1, 2 * second} {
+		if s.engine.gaps.ranges.First(gapKey(i), gapKey(i+1), false) == nil {
+			t.Errorf("no gap has the key %d", i)
+		}
+	}
+}
+
 // waysToAdd make rows visible.
 var waysToAdd = map[string]func(t *testing.T, s *Store, puts ...rows.Op){
 	"commit": func(t *testing.T, s *Store, puts ...rows.Op) { must(t, write(t, s, false, puts...)) },

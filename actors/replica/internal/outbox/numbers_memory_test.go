@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/history"
@@ -92,5 +93,32 @@ func TestStreamThatLeadsTheClockSkipsOnce(t *testing.T) {
 	o.remembersAfterOtherSend()
 	if second := o.commitSend(); second != first+1 {
 		t.Errorf("send %d follows send %d", second, first)
+	}
+}
+
+func TestStreamThatKeepsItsNumbersDelaysNoOther(t *testing.T) {
+	o := forgetfulMaster(&messages.AppliedRow{})
+	o.remembersAfterOtherSend() // that send is never written
+	sequence := o.commitSend()
+	o.answerAll(messages.Code_CODE_OK)
+	o.writeNumber(t, sequence)
+	if o.remembersAfterOtherSend() || len(o.numbered) != 1 {
+		t.Errorf("the streams %v are listed, want only the other one", o.numbered)
+	}
+}
+
+func TestNoGapBehindStoredSendsThatTheSearchHasNotFound(t *testing.T) {
+	base := storedStreams(receiver, 7)
+	base.RecoveredIndex = 1
+	o := newMaster(ring.Level4, base)
+	store := memstore.New()
+	store.Edit(rows.PutMessage(rows.SendKey(o.state.Partitions()[0].Space, receiver, 7), &messages.Send{Partition: receiver, Sequence: 7}))
+	o.env.Cfg.Store = store
+	o.env.Cfg.Limits.ScanRows = 0
+	if err := o.Load(); err != nil || o.Count() > 0 {
+		t.Fatalf("the load has found %d sends, with the error %v", o.Count(), err)
+	}
+	if got := o.commitSend(); got != 8 {
+		t.Errorf("send %d follows the stored send 7", got)
 	}
 }
