@@ -242,6 +242,7 @@ func TestIteratorSeesNoRowInItsGaps(t *testing.T) {
 		if n := len(s.engine.gaps.scans); n > 0 {
 			t.Errorf("%s: %d scans are left", name, n)
 		}
+		must(t, s.Close()) // it fails if an iterator is open
 	}
 }
 
@@ -275,19 +276,24 @@ func TestScansWithoutGapsSeeNewRows(t *testing.T) {
 	}
 }
 
-func TestScanThatFailsLeavesNoGapBehindItsError(t *testing.T) {
+func TestScanThatMeetsDamageLeavesNoGapBehindIt(t *testing.T) {
 	fs := Memory()
 	s := openAt(t, fs, repairFormat)
 	path := ingestRows(t, s, 1)
-	const deleted = 500
-	for i := range deleted {
+	for i := range 400 {
 		must(t, write(t, s, false, rows.Op{Kind: rows.Delete, Key: []byte(tableKey(i))}))
 	}
-	change(t, fs, path, garble(300<<10, 310<<10)) // the parity file repairs this
-	for range 2 {
-		if got := len(readRows(t, s)); got != tableRows-deleted {
-			t.Errorf("the scan found %d rows", got)
-		}
+	change(t, fs, path, garble(300_000, 600_000))
+	if got := readAround(t, s, 1, false); got < tableRows-620 {
+		t.Errorf("the scans found %d rows behind the damage", got)
+	}
+}
+
+func TestScanWithoutAnIteratorEnds(t *testing.T) {
+	var g gaps
+	_, _, err := g.newIter([]byte("k"), []byte("l"), func() (*pebble.Iterator, error) { return nil, ErrClosed })
+	if !errors.Is(err, ErrClosed) || len(g.scans) > 0 {
+		t.Errorf("the error is %v, and %d scans are left", err, len(g.scans))
 	}
 }
 
