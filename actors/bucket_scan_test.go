@@ -176,3 +176,48 @@ func TestSampleCoversTheDeletionsThatAScanSkips(t *testing.T) {
 		t.Errorf("the sample's first job is %q, %v; want %q", first, err, jobKey(taken))
 	}
 }
+
+// recordTurn runs a turn that becomes a sample.
+func (c *crate) recordTurn(t *testing.T, handle func(tx crateTx)) *library.Recording {
+	t.Helper()
+	c.handle = func(tx crateTx) error { handle(tx); return nil }
+	m, _ := c.behavior.Method(doIt.Name())
+	r := &library.Recording{Chosen: true, BytesLeft: 10_000}
+	if _, err := c.live.Record(actors.Input{Method: m}, r); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestSampleHasOnlyTheReadsOfItsTurn(t *testing.T) {
+	c, _ := crateOfJobs(t, 3)
+	r := c.recordTurn(t, func(tx crateTx) { takeJob(tx) })
+	c.mustRun(t, actors.Input{}, func(tx crateTx) error { takeJob(tx); return nil })
+	if len(r.Entries) != 1 || r.Sample.GetBuckets().GetComplete() {
+		t.Errorf("the recording has %v, and the sample %v", r.Entries, r.Sample.GetBuckets())
+	}
+	c.mustRun(t, actors.Input{}, func(tx crateTx) error { tx.Delete(); return nil })
+	r = c.recordTurn(t, func(tx crateTx) { takeJob(tx) })
+	if known := r.Sample.GetBuckets(); !known.GetComplete() || len(known.GetRanges()) > 0 {
+		t.Errorf("after a deletion, the sample has %v, want all of the empty buckets", known)
+	}
+}
+
+func TestSampleHasCachedBucketsAsTheyWereBeforeItsTurn(t *testing.T) {
+	c, _ := crateOfJobs(t, 3)
+	c.behavior.Hints().CachedBuckets = []string{"jobs"}
+	c.mustRun(t, actors.Input{}, func(tx crateTx) error {
+		*actors.ForLibrary(tx).Cache() = "jobs"
+		takeJob(tx)
+		return nil
+	})
+	r := c.recordTurn(t, func(tx crateTx) { jobs.Delete(tx, jobKey(1)) })
+	var keys []string
+	err := library.NewSampledStore(r.Sample.GetBuckets()).Scan("jobs", nil, nil, false, func(key, _ []byte) bool {
+		keys = append(keys, string(key))
+		return true
+	})
+	if want := []string{jobKey(1), jobKey(2)}; err != nil || !slices.Equal(keys, want) {
+		t.Errorf("the sample has the jobs %q, %v; want %q", keys, err, want)
+	}
+}

@@ -138,6 +138,16 @@ func TestUnusualSoleAnswersOfAStreamHaveTheUsualRow(t *testing.T) {
 	}
 }
 
+func TestArrivalsOfAStreamKeepTheirOrder(t *testing.T) {
+	f := newFixture(t)
+	for i := range uint64(300) {
+		f.commit(sole("a", stream(2-i%3), 1+i/3))
+	}
+	for source := range uint64(3) {
+		f.check("the session", "from 100 100=", f.session(stream(source)))
+	}
+}
+
 func TestSoleArrivalReplacesItsSession(t *testing.T) {
 	atAnyPace(t, func(f *fixture) {
 		// No master would mark this turn. The loss of answer 9 shows that the row was not read.
