@@ -7,7 +7,8 @@ import (
 
 // The producers have the first numbers. The consumers follow, and then the buffer.
 const (
-	Producers, Consumers = 40, 40
+	Producers = 40
+	Consumers = 40
 	// Capacity is the most items that the buffer holds.
 	Capacity = 50
 )

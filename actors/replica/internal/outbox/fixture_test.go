@@ -307,8 +307,10 @@ func (f *fixture) checkInvariants() {
 			f.require(len(t.unwritten) == 0 || f.unwritten.has(st), "a write of rows finds the unwritten sends")
 			f.require(t.lacksSenders || counted == t.count, "a tail counts each send for its sender")
 			f.require(slices.IsSortedFunc(t.unwritten, compareUnwritten), "a tail keeps the order of its unwritten sends")
-			f.require(t.inherited == nil || t.inherited.ahead == t.count-f.sentAfter(st.id, t.inherited.to), "an inheritance knows its place")
-			f.require(t.inherited == nil || f.uncounted.has(st), "an inheritance gets counted")
+			if rest := t.inherited; rest != nil {
+				f.require(rest.ahead == t.count-f.sentAfter(st.id, rest.to), "an inheritance knows its place")
+				f.require(f.uncounted.has(st), "an inheritance gets counted")
+			}
 		}
 		if st.borrows {
 			loans++
