@@ -33,6 +33,7 @@ func TestManyStalledTransactionsCloseOnlyTheirPartition(t *testing.T) {
 	wantExactly(t, "behind a few stalled transactions", prepares("slow"), true)
 	f.ticks(1)
 	wantExactly(t, "behind many", prepares("slow"), false)
+	wantExactly(t, "counted refusals", f.env.Transactions.Overloaded.Load(), 1)
 	wantExactly(t, "to another partition", prepares("fast"), true)
 	f.ticks(1)
 	wantExactly(t, "behind a transaction that is not stalled", prepares("fast"), true)

@@ -34,21 +34,34 @@ func TestErasureRunsAgainOnceTasksAreLoaded(t *testing.T) {
 	f := newLevel5Fixture(t)
 	runs := 0
 	erase := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Forget")
+	slow := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Slow")
+	takenEarly := 0
 	f.env.Cfg.Behaviors["counter"] = counter(
+		actors.On(slow, func(*actors.Tx[*counterpb.Counter], *counterpb.AddRequest) (*counterpb.Count, error) {
+			if runs == 1 { // as a tick does while a worker runs this turn
+				run := f.active.pool.Running()[0].running
+				f.runner.takeFinished(run)
+				takenEarly = run.taken
+			}
+			return &counterpb.Count{}, nil
+		}),
 		actors.On(erase, func(tx *actors.Tx[*counterpb.Counter], _ *counterpb.AddRequest) (*counterpb.Count, error) {
 			runs++
 			tx.Erase()
 			return &counterpb.Count{Value: tx.State.GetValue()}, nil
 		}))
 	finish := f.holdTaskLoad()
+	f.send(command("a", "Add", 0, 0)) // the later turns form one batch behind this one
 	before := f.send(command("a", "Add", 1, 0))
 	erased := f.send(command("a", "Forget", 0, 0))
+	f.send(command("a", "Slow", 0, 0))
 	after := f.call(command("a", "Add", 10, 0))
 	other := f.call(command("b", "Add", 2, 0))
 	values := func() [5]int64 {
 		return [...]int64{before.value(), erased.value(), after.value(), other.value(), int64(runs)}
 	}
 	wantExactly(t, "replies and runs during the load", values(), [...]int64{1, -1, -1, 2, 1})
+	wantExactly(t, "results taken while the batch ran", takenEarly, 1)
 	finish()
 	wantExactly(t, "afterwards", values(), [...]int64{1, 1, 10, 2, 2})
 }
