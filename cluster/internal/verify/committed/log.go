@@ -175,6 +175,8 @@ type partitionLog struct {
 	first   uint64
 	entries []*Entry
 	time    int64
+	// backupTime is the time of a restored backup.
+	backupTime int64
 	// tasks is the newest task ID, chunks counts the restored chunks of a backup.
 	tasks, chunks uint64
 }
@@ -326,6 +328,11 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 	if m.GetTerm() != e.Term {
 		l.World.Reached(ProbeVoid)
 		return
+	}
+	// A master learns a backup's time when the restore is complete. Until then, it runs no turns, and may stamp the
+	// chunks of the group's other partitions by a slower clock.
+	if len(m.GetTurns()) > 0 {
+		b.time = max(b.time, b.backupTime)
 	}
 	if m.GetTime() < b.time {
 		l.World.Violate("the log's time never goes back",

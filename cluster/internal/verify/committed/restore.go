@@ -89,7 +89,7 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 		return // void: it came twice
 	}
 	b.chunks++
-	b.time = max(b.time, chunk.GetApplied().GetTime())
+	b.backupTime = max(b.backupTime, chunk.GetApplied().GetTime())
 	b.tasks = max(b.tasks, chunk.GetApplied().GetLastWork())
 	for i, row := range chunk.GetRows() {
 		p, err := rows.Parse(row)
