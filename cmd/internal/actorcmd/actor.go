@@ -130,6 +130,10 @@ func actorText(p *term.Page, actor *apitypes.ActorView) {
 		if more := actor.SendsTotal - uint64(len(actor.Sends)); more > 0 {
 			p.Linef("and %d more", more)
 		}
+	} else if actor.SendsTotal > 0 {
+		p.Linef("")
+		p.Linef("%d pending sends wait on disk, behind earlier ones of this partition; 'ringmaster failing' lists those that fail",
+			actor.SendsTotal)
 	}
 }
 

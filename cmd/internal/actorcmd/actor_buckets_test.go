@@ -24,3 +24,11 @@ func TestRelationsAreNamedOrCounted(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestSendsOnDiskAreCounted(t *testing.T) {
+	p := new(term.Terminal).Page()
+	actorText(p, &apitypes.ActorView{SendsTotal: 1999})
+	if got := p.String(); !strings.Contains(got, "1999 pending sends wait on disk") {
+		t.Errorf("got %q", got)
+	}
+}
