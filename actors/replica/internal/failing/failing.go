@@ -33,6 +33,9 @@ type List struct {
 	retries retries
 	// operations wait for the results of their retries and discards.
 	operations []*operation
+	// warnings counts the work that has started to need an operator in the period that ends at the tick warnedUntil.
+	warnings    int
+	warnedUntil uint64
 	// OnFailure, if set, learns of each failed attempt.
 	OnFailure func(*Record)
 }
@@ -66,8 +69,8 @@ type Record struct {
 // Queue is work that waits behind failing work.
 type Queue interface {
 	Count() int
-	// Records returns a record for each piece. It creates those that are missing.
-	Records() []*Record
+	// Discard makes the work that waits on disk end when it fails. It returns records for the rest, which the caller discards.
+	Discard() []*Record
 }
 
 // Discarded is the rejection of work that an operator discarded.
@@ -165,8 +168,7 @@ func (l *List) Failed(r *Record, reply *messages.Reply) (pause uint64) {
 	if !w.GetNeedsProgram() {
 		r.Failures++
 		if r.Failures == l.env.Cfg.Limits.SendFailures {
-			l.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
-				"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
+			l.warn(w)
 		}
 	}
 	if l.OnFailure != nil {
@@ -176,6 +178,23 @@ func (l *List) Failed(r *Record, reply *messages.Reply) (pause uint64) {
 		l.report(r, func(result *messages.FailingList) { result.Failed++ })
 	}
 	return r.pause()
+}
+
+// A list logs at most warningsMax pieces of work in warningTicks: a minute. One bug can make a whole backlog fail.
+const warningsMax, warningTicks = 100, 1200
+
+func (l *List) warn(w *messages.FailingWork) {
+	if l.env.Tick >= l.warnedUntil {
+		l.warnings, l.warnedUntil = 0, l.env.Tick+warningTicks
+	}
+	l.warnings++
+	switch {
+	case l.warnings <= warningsMax:
+		l.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
+			"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
+	case l.warnings == warningsMax+1:
+		l.env.Logger.Warn("more timers, sends or tasks keep failing; not logging them for up to a minute, see 'ringmaster failing'")
+	}
 }
 
 // RetryLater handles an attempt of a timer or task that changed nothing, and schedules the next

@@ -86,7 +86,7 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 			op.result.Found = append(op.result.Found, r.Work.GetId())
 		} else if discard && r.Behind != nil {
 			r.DiscardsBehind = true
-			all = append(all, r.Behind.Records()...)
+			all = append(all, r.Behind.Discard()...)
 		}
 		for _, r := range all {
 			op.result.Pending++

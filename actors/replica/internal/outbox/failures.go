@@ -25,6 +25,9 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		o.logUnknown(s, reply)
 	}
 	f := o.failureOf(st, s)
+	if s.send.GetSequence() <= st.discards[s.pair()] && s.runsBehindFailure() {
+		f.Discard()
+	}
 	if s.followsBackoff {
 		// Its longer pauses must not delay the report to operators, so count the attempts that doubling pauses would have had.
 		usual := bits.Len64(f.Lasted() / 2)
@@ -84,7 +87,7 @@ func (o *Outbox) setFailure(st *stream, s *outgoingSend, f *failing.Record) {
 	s.failure.Behind = sendsBehind{o, st, s}
 }
 
-// sendsBehind are the sends in memory that wait for a failing one, and have a handler to run.
+// sendsBehind are the sends that wait for a failing one, and have a handler to run.
 type sendsBehind struct {
 	outbox *Outbox
 	stream *stream
@@ -104,11 +107,21 @@ func (b sendsBehind) Count() (count int) {
 	for range b.newestFirst {
 		count++
 	}
+	// A tail does not know its receivers. But it waits for the stream's first send, whoever they are.
+	if st := b.stream; st.tail != nil && st.sends[0] == b.send && !b.send.ofTopic() {
+		count += st.tail.count
+	}
 	return count
 }
 
-// Records implements failing.Queue.
-func (b sendsBehind) Records() (records []*failing.Record) {
+// Discard implements failing.Queue.
+func (b sendsBehind) Discard() (records []*failing.Record) {
+	if st := b.stream; st.tail != nil {
+		if st.discards == nil {
+			st.discards = map[pair]uint64{}
+		}
+		st.discards[b.send.pair()] = st.tail.newest
+	}
 	for s := range b.newestFirst {
 		records = append(records, b.outbox.failureOf(b.stream, s))
 	}

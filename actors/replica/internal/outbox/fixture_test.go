@@ -39,6 +39,8 @@ type fixture struct {
 	otherSends, otherFailures shared.Usage
 	// checkAttempt, if set, sees each attempt.
 	checkAttempt func(*messages.Send, *messages.Delivery)
+	// warnings counts the log lines about failing work.
+	warnings int
 	// events are those of the current step, and began is its first tick.
 	events []string
 	began  uint64
@@ -78,6 +80,9 @@ func (f *fixture) event(format string, args ...any) {
 func (f *fixture) Write(line []byte) (int, error) {
 	if _, rest, found := strings.Cut(string(line), " command="); found {
 		f.event("warning about %s", strings.Fields(rest)[0])
+	}
+	if strings.Contains(string(line), "failing'") {
+		f.warnings++
 	}
 	return len(line), nil
 }

@@ -46,8 +46,8 @@ type nothingBehind struct{}
 // Count implements failing.Queue.
 func (nothingBehind) Count() int { return 0 }
 
-// Records implements failing.Queue.
-func (nothingBehind) Records() []*failing.Record { return nil }
+// Discard implements failing.Queue.
+func (nothingBehind) Discard() []*failing.Record { return nil }
 
 // awaitRedelivery takes over the failures of a message, if the attempt has taken it back.
 func (ts *Topics) awaitRedelivery(a *Attempt) {

@@ -275,6 +275,8 @@ func (f *fixture) show(s testkit.Step) {
 	case "mark":
 		send := f.sent[s.Arg(1)]
 		f.event("%d", f.stream(streamID{offsetOf(send.GetFromKey()), send.GetPartition()}).done+1)
+	case "warnings":
+		f.event("%d", f.warnings)
 	case "credit":
 		f.event("%d bytes of %d streams", f.env.SendsOnCredit.Load(), f.env.StreamsOnCredit.Load())
 	case "ready":

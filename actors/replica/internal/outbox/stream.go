@@ -47,6 +47,8 @@ type stream struct {
 	checkedAt   uint64
 	// credit is the number of sends up to which the stream may use the reserve, and creditBytes what it uses; see credit.go.
 	credit, creditBytes int
+	// discards maps two actors to the number up to which an operator has discarded their sends, if they fail.
+	discards map[pair]uint64
 	// wakeAt is the tick at which the stream becomes ready, or 0.
 	wakeAt uint64
 	// queues has the queues that the stream is in. borrows is set while it has a loan.
@@ -146,7 +148,9 @@ func (s *outgoingSend) waitsForPredecessor() bool {
 	p := s.after
 	// A topic may be about to take the predecessor back.
 	refused := s.refusedAt >= p.startedAs || (s.refusedAt != 0 && s.ofTopic())
-	return !p.inFlight || refused || p.hasFailed()
+	// The send after a discarded one is likely to fail too.
+	likelyFails := p.hasFailed() || (p.after != nil && p.after.discard)
+	return !p.inFlight || refused || likelyFails
 }
 
 func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }
