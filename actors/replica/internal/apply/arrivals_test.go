@@ -156,6 +156,14 @@ func TestSoleArrivalReplacesItsSession(t *testing.T) {
 	})
 }
 
+func TestSoleArrivalMendsADamagedSession(t *testing.T) {
+	atAnyPace(t, func(f *fixture) {
+		f.disk.Edit(rows.Op{Kind: rows.Lose, Key: rows.SessionKey(f.pt.Space, stream(7))})
+		f.commit(answered("a", stream(7), 1, 0), sole("a", stream(7), 2), answered("a", stream(7), 3, 2))
+		f.check("the session", "from 2 2= 3=", f.session(stream(7)))
+	})
+}
+
 func TestArrivalOfAnOlderMasterHasATagOnlyIfItIsSole(t *testing.T) {
 	f := newFixture(t)
 	b := NewBatch(f.env, f.Base)
