@@ -6,7 +6,7 @@ import "slices"
 // of its receiver. So a stream earns credit by its progress, like TCP's slow start: it may then keep further sends, in a reserve
 // that the progressing streams share equally. Once it stalls, those sends return to its tail.
 
-// creditPerSend lets a stream reach Limits.SendsToOne in three rounds.
+// creditPerSend lets a stream have a hundred sends in flight after three rounds.
 const creditPerSend = 4
 
 // hasCredit reports whether a stream may keep another send in the reserve.

@@ -162,7 +162,7 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if o.waitsUntil(st, o.pausedReceivers[to]) {
 		return s.backsOff || (s.recalled && s == st.sends[0]) // these end without their actor
 	}
-	return o.inFlightTo[to] < limits.SendsToOne
+	return o.inFlightTo[to] < o.sendsToOne(st)
 }
 
 // deliver makes one attempt.

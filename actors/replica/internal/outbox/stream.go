@@ -18,7 +18,7 @@ type streamID struct {
 //	reported <= done
 //	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
-//	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor, besides localAhead local attempts
+//	inFlight <= Limits.SendWindow, and at most paceFactor * Limits.SendsToOne go to one actor, besides localAhead local attempts
 //	len(sends) <= 1   if borrows
 //	i < window()   when an attempt of sends[i] starts, unless it is in exempt
 type stream struct {
@@ -47,6 +47,7 @@ type stream struct {
 	checkedAt   uint64
 	// credit is the number of sends up to which the stream may use the reserve, and creditBytes what it uses; see credit.go.
 	credit, creditBytes int
+	pace                pace
 	// discards maps two actors to the number up to which an operator has discarded their sends, if they fail.
 	discards map[pair]uint64
 	// wakeAt is the tick at which the stream becomes ready, or 0.
@@ -160,6 +161,7 @@ func (o *Outbox) trim(st *stream) {
 	for len(st.sends) > 0 && st.sends[0].delivered {
 		st.advance(st.sends[0].send.GetSequence())
 		o.earnCredit(st)
+		st.pace.add(o.env.Tick)
 		o.free(st, st.sends[0])
 		if len(st.exempt) > 0 && st.exempt[0] == st.sends[0] {
 			st.exempt[0], st.exempt = nil, st.exempt[1:]

@@ -163,7 +163,8 @@ type Limits struct {
 	// is 16 times as large. Default 1024.
 	SendWindow int
 	// SendsToOne limits the deliveries in flight from a partition to one actor, so that a
-	// slow one does not fill the window. Default 64.
+	// slow one does not fill the window. An actor that handles more than that in a tick gets up to
+	// eight times as many. Default 64.
 	SendsToOne int
 	// SendFailures is how often the handler of a send, a timer or a task's result may fail
 	// before the status reports it. A send with IfRejected then ends as rejected; all other
