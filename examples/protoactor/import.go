@@ -12,6 +12,9 @@ import (
 var importState = actors.NewCommand[*pb.Account, *pb.Funds]("wallet", "Import")
 
 func onImport(tx *actors.Tx[*pb.Account], old *pb.Account) (*pb.Funds, error) {
+	if old.Cents < 0 || old.Cents > centsMax {
+		return nil, actors.Reject("bad_amount", "cannot import %d", old.Cents)
+	}
 	if !tx.State.Imported {
 		tx.State = old
 		tx.State.Imported = true

@@ -94,6 +94,12 @@ func TestImport(t *testing.T) {
 	play(t, n, step{"ann", &pb.Amount{Cents: 1}, "76"})
 	runImport()
 	play(t, n, step{"ann", balance, "76"})
+
+	// A later refund could overflow such a balance.
+	tooRich := map[string]*pb.Account{"eve": {Cents: centsMax + 1}}
+	if err := Import(t.Context(), n.Client(), maps.All(tooRich)); actors.CodeOf(err) != actors.CodeRejected {
+		t.Errorf("the import of a balance above the limit ended with %v", err)
+	}
 }
 
 // A side is one of the two implementations.
