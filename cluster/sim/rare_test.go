@@ -40,6 +40,9 @@ var rare = []struct {
 		machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
 	{stageCancelDuringLoad, []string{"a turn waited until tasks were loaded"}},
+	{func(seed uint64) (Config, func(*World)) { return stageBacklogs(seed, func(Backup) {}) }, []string{
+		"a new master left sends in their rows", "a stalled stream returned sends to their rows", "a master forgot the numbers of a stream",
+	}},
 	{stageFullDisks, []string{"a write was refused for a full disk"}},
 	{stageGaps, []string{probeGap}},
 	{mirrored, []string{"the backlog of a feed was discarded"}},
