@@ -270,7 +270,7 @@ func PauseOf(env *shared.Env, reply *messages.Reply, least uint64) uint64 {
 func (l *List) Retry() { l.retries.run(l.env.Tick) }
 
 // Idle reports whether no attempt is planned and no operator waits.
-func (l *List) Idle() bool { return len(l.retries.at)+len(l.operations) == 0 }
+func (l *List) Idle() bool { return l.retries.Empty() && len(l.operations) == 0 }
 
 // Reported yields the work that needs an operator: it has failed Limits.SendFailures times, or
 // waits for another program.

@@ -338,9 +338,7 @@ func (f *fixture) checkInvariants() {
 			f.require(q.has(st) == (i >= 0) && !slices.Contains(q.streams[i+1:], st), "a stream knows its queues, and is in each once")
 		}
 	}
-	for tick := range f.wakeups.at {
-		f.require(tick > f.wakeups.done, "past wakeups are forgotten")
-	}
+	f.wakeups.TakeDue(f.env.Tick, func(uint64, *stream) { f.require(false, "past wakeups are forgotten") })
 	for offset, p := range f.partitions {
 		f.require(p.undelivered == byPartition[offset], "the outbox counts by partition")
 	}

@@ -54,7 +54,7 @@ type inheritance struct {
 // Load starts to read the undelivered sends, from the rows and from the committed entries that are not in the rows.
 func (o *Outbox) Load() error {
 	o.topics.loadedAt = o.env.Tick
-	o.wakeups.level = o.env.WritableLevel()
+	o.level = o.env.WritableLevel()
 	s := &search{next: make([]uint64, len(o.partitions)), delivered: map[streamID]uint64{}, claimed: map[streamID]bool{}}
 	for offset := range s.next {
 		s.next[offset] = searched

@@ -96,8 +96,10 @@ type Outbox struct {
 
 	// ready has the streams that may have something to deliver, and throttled those that wait for the quota.
 	ready, throttled streamQueue
-	wakeups          wakeups
 	quota            *shared.Quota
+	// wakeups has the streams that have asked for a tick. level is the feature level as of the newest tick.
+	wakeups shared.Agenda[*stream]
+	level   uint32
 	// unthrottled counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
 	// their calls, and would pile up if they had to yield to further calls.
 	unthrottled int

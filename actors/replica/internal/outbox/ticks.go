@@ -8,26 +8,13 @@ import "maps"
 // roomChecksPerTick limits the streams of Outbox.roomQueue that one tick visits.
 const roomChecksPerTick = 64
 
-// wakeups has the streams that have asked for a tick.
-type wakeups struct {
-	at map[uint64][]*stream
-	// done is the tick up to which streams were woken.
-	done uint64
-	// level is the feature level as of that tick.
-	level uint32
-}
-
 // wakeAt makes a stream ready at a later tick. Only its earliest request counts, because its pump repeats the others.
 func (o *Outbox) wakeAt(st *stream, tick uint64) {
 	if st.wakeAt != 0 && st.wakeAt <= tick {
 		return
 	}
-	w := &o.wakeups
-	if len(w.at) == 0 {
-		w.at, w.done = map[uint64][]*stream{}, o.env.Tick
-	}
 	st.wakeAt = tick
-	w.at[tick] = append(w.at[tick], st)
+	o.wakeups.Add(o.env.Tick, tick, st)
 }
 
 func (o *Outbox) wakeSoon(st *stream) { o.wakeAt(st, o.env.Tick+1) }
@@ -58,20 +45,15 @@ func (o *Outbox) Tick() {
 }
 
 func (o *Outbox) wakeDue() {
-	w := &o.wakeups
-	for len(w.at) > 0 && w.done < o.env.Tick {
-		w.done++
-		for _, st := range w.at[w.done] {
-			if st.wakeAt == w.done {
-				st.wakeAt = 0
-				o.ready.push(st)
-			}
+	o.wakeups.TakeDue(o.env.Tick, func(tick uint64, st *stream) {
+		if st.wakeAt == tick {
+			st.wakeAt = 0
+			o.ready.push(st)
 		}
-		delete(w.at, w.done)
-	}
+	})
 	// The level decides how a topic's failing messages make way.
-	if level := o.env.WritableLevel(); level != w.level {
-		w.level = level
+	if level := o.env.WritableLevel(); level != o.level {
+		o.level = level
 		for st := range o.allStreams {
 			o.ready.push(st)
 		}
