@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -150,24 +151,16 @@ func (m *arrivalMemory) row(a *arrival) []byte {
 	if cap(m.block) < arrivalRowMax {
 		m.block = make([]byte, 0, arrivalBlock)
 	}
-	b := appendNumber(appendNumber(m.block, 1, uint64(max(a.time, 0))), 2, a.lowWater)
+	b := shared.AppendNumber(shared.AppendNumber(m.block, 1, uint64(max(a.time, 0))), 2, a.lowWater)
 	b = append(protowire.AppendTag(b, 3, protowire.BytesType), 0) // the length always fits into one byte
 	start := len(b)
-	b = appendNumber(b, 1, a.sequence)
+	b = shared.AppendNumber(b, 1, a.sequence)
 	if a.digest != 0 {
 		b = protowire.AppendFixed64(protowire.AppendTag(b, 4, protowire.Fixed64Type), a.digest)
 	}
-	b = appendNumber(b, 5, a.index)
+	b = shared.AppendNumber(b, 5, a.index)
 	b = protowire.AppendFixed32(protowire.AppendTag(b, 130, protowire.Fixed32Type), a.actor) // a sole answer has a tag
 	b[start-1] = byte(len(b) - start)
 	m.block = b[len(b):]
 	return slices.Clip(b)
-}
-
-// appendNumber appends a field whose tag has one byte, unless its value is 0.
-func appendNumber(b []byte, field byte, value uint64) []byte {
-	if value == 0 {
-		return b
-	}
-	return binary.AppendUvarint(append(b, field<<3|byte(protowire.VarintType)), value)
 }

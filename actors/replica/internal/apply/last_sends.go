@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -120,7 +121,7 @@ func (l lastSends) encodeIn(part *messages.AppliedRow) []byte {
 	for _, n := range l {
 		b = append(b, lastSendsField<<3|byte(protowire.BytesType), 0) // the length always fits into one byte
 		start := len(b)
-		b = appendNumber(appendNumber(b, 1, n.to), 2, n.sequence)
+		b = shared.AppendNumber(shared.AppendNumber(b, 1, n.to), 2, n.sequence)
 		b[start-1] = byte(len(b) - start)
 	}
 	return append(b, rest...)

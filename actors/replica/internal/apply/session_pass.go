@@ -47,7 +47,7 @@ func (g *groupChanges) sweeps() bool {
 
 // finishSessions completes the pass within the changes' own write.
 func (g *groupChanges) finishSessions(sweep bool) {
-	g.passSessions(sweep, math.MaxInt, &shared.Budget{Rows: math.MaxInt, Bytes: math.MaxInt})
+	g.passSessions(sweep, math.MaxInt, shared.UnlimitedBudget())
 }
 
 // sessionsAtOnceMin keeps the smallest budgets from needing a write for every few sessions.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,8 +25,8 @@ type entryEncoder struct{ buf []byte }
 // Encode returns the encoding of an entry, which the next call overwrites. No other goroutine may
 // use the entry meanwhile.
 func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
-	b = appendNumber(enc.buf[:0], 1, e.GetTerm())
-	b = appendNumber(b, 2, uint64(e.GetTime()))
+	b = shared.AppendNumber(enc.buf[:0], 1, e.GetTerm())
+	b = shared.AppendNumber(b, 2, uint64(e.GetTime()))
 	for _, t := range e.GetTurns() {
 		if ordinary(t) {
 			b = appendTurn(protowire.AppendTag(b, 3, protowire.BytesType), t)
@@ -86,10 +87,10 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 		var idSize length
 		b, idSize = beginMessage(protowire.AppendTag(b, 4, protowire.BytesType), 0)
 		b = appendBytes(b, 1, id.Client)
-		b = appendNumber(b, 2, id.Sequence)
-		b = idSize.fill(appendNumber(b, 3, id.LowWater))
+		b = shared.AppendNumber(b, 2, id.Sequence)
+		b = idSize.fill(shared.AppendNumber(b, 3, id.LowWater))
 	}
-	b = appendNumber(b, 5, t.BehaviorVersion)
+	b = shared.AppendNumber(b, 5, t.BehaviorVersion)
 	if len(state) > 0 {
 		b = protowire.AppendTag(b, 6, protowire.BytesType)
 		b = protowire.AppendVarint(b, uint64(protowire.SizeTag(1)+protowire.SizeBytes(len(state))))
@@ -99,29 +100,29 @@ func appendTurn(b []byte, t *messages.Turn) []byte {
 	if t.Digest != 0 {
 		b = protowire.AppendFixed64(protowire.AppendTag(b, 9, protowire.Fixed64Type), t.Digest)
 	}
-	b = appendNumber(b, 20, t.Version)
+	b = shared.AppendNumber(b, 20, t.Version)
 	for _, s := range t.Sends {
 		b = appendSend(protowire.AppendTag(b, 22, protowire.BytesType), s)
 	}
 	if t.Cause != nil {
 		b = appendDelivery(protowire.AppendTag(b, 26, protowire.BytesType), t.Cause.GetDelivery())
 	}
-	b = appendNumber(b, 28, t.Content)
-	b = appendNumber(b, 29, uint64(t.DurationUs))
+	b = shared.AppendNumber(b, 28, t.Content)
+	b = shared.AppendNumber(b, 29, uint64(t.DurationUs))
 	b = appendBytes(b, 30, t.Caller)
-	b = appendNumber(b, 31, uint64(t.Offset))
+	b = shared.AppendNumber(b, 31, uint64(t.Offset))
 	b = appendBytes(b, 32, t.Asked)
 	b = appendBytes(b, 33, t.Sample)
-	b = appendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer))
-	b = appendNumber(b, 35, protowire.EncodeBool(t.ReplyApart))
-	return size.fill(appendNumber(b, 36, protowire.EncodeBool(t.ReplyIsState)))
+	b = shared.AppendNumber(b, 34, protowire.EncodeBool(t.SoleAnswer))
+	b = shared.AppendNumber(b, 35, protowire.EncodeBool(t.ReplyApart))
+	return size.fill(shared.AppendNumber(b, 36, protowire.EncodeBool(t.ReplyIsState)))
 }
 
 // appendSend appends a send with its length.
 func appendSend(b []byte, s *messages.Send) []byte {
 	b, size := beginMessage(b, len(s.Payload))
-	b = appendNumber(b, 1, s.Partition)
-	b = appendNumber(b, 2, s.Sequence)
+	b = shared.AppendNumber(b, 1, s.Partition)
+	b = shared.AppendNumber(b, 2, s.Sequence)
 	b = appendBytes(b, 3, s.Kind)
 	b = appendBytes(b, 4, s.Key)
 	b = appendBytes(b, 5, s.Method)
@@ -134,8 +135,8 @@ func appendSend(b []byte, s *messages.Send) []byte {
 func appendDelivery(b []byte, d *messages.Delivery) []byte {
 	b, causeSize := beginMessage(b, 0)
 	b, size := beginMessage(protowire.AppendTag(b, 1, protowire.BytesType), 0)
-	b = appendNumber(b, 1, d.Source)
-	b = appendNumber(b, 2, d.Sequence)
+	b = shared.AppendNumber(b, 1, d.Source)
+	b = shared.AppendNumber(b, 2, d.Sequence)
 	b = appendBytes(b, 3, d.FromKind)
 	b = appendBytes(b, 4, d.FromKey)
 	return causeSize.fill(size.fill(appendBytes(b, 9, d.ReplyTo)))
@@ -158,13 +159,6 @@ func (l length) fill(b []byte) []byte {
 	}
 	var size [binary.MaxVarintLen64]byte
 	return slices.Replace(b, l.from, l.to, size[:binary.PutUvarint(size[:], uint64(len(b)-l.to))]...)
-}
-
-func appendNumber(b []byte, field protowire.Number, v uint64) []byte {
-	if v == 0 {
-		return b
-	}
-	return binary.AppendUvarint(binary.AppendUvarint(b, protowire.EncodeTag(field, protowire.VarintType)), v)
 }
 
 func appendBytes[T string | []byte](b []byte, field protowire.Number, v T) []byte {

@@ -206,7 +206,7 @@ func (o *Outbox) findStreams(offset uint32) {
 	if o.search == nil {
 		return
 	}
-	err := o.searchPartition(offset, &shared.Budget{Rows: math.MaxInt, Bytes: math.MaxInt})
+	err := o.searchPartition(offset, shared.UnlimitedBudget())
 	o.checkRead(err)
 	if err != nil {
 		for to := range o.state.Partitions()[offset].SentTo {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -181,6 +182,9 @@ type Budget struct{ Rows, Bytes int }
 func (n *Node) Budget() *Budget {
 	return &Budget{Rows: n.Cfg.Limits.ScanRows, Bytes: n.Cfg.Limits.ScanBytes}
 }
+
+// UnlimitedBudget returns a budget for a read that must finish at once.
+func UnlimitedBudget() *Budget { return &Budget{Rows: math.MaxInt, Bytes: math.MaxInt} }
 
 // Spend counts a row and its size.
 func (b *Budget) Spend(bytes int) {
