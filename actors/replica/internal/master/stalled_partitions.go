@@ -11,7 +11,7 @@ import (
 // actors accept requests and don't answer. So a master that has many prepares no more turns for the partitions at which
 // transactions are stalled. A plain limit would be simpler, but one slow actor would then stop the transactions between all others.
 
-// manyPrepared is the number of prepared turns from which that applies. A master loads them in less than a tenth of a second.
+// manyPrepared is the number of prepared turns from which that applies. A master loads them in about a tenth of a second.
 func manyPrepared(env *shared.Env) int { return env.Cfg.Limits.ScanRows / 2 }
 
 // findStalledPartitions updates transactions.stalledAt, after the decided turns have left transactions.open.

@@ -56,12 +56,9 @@ func (o *Outbox) Load() error {
 	o.topics.loadedAt = o.env.Tick
 	o.level = o.env.WritableLevel()
 	s := &search{next: make([]uint64, len(o.partitions)), delivered: map[streamID]uint64{}, claimed: map[streamID]bool{}}
-	for offset := range s.next {
-		s.next[offset] = searched
-	}
-	for _, pt := range o.state.Partitions() {
-		if pt.HasSent() {
-			s.next[pt.Offset] = 0
+	for offset := range uint32(len(s.next)) {
+		if !o.state.Serves(offset) || !o.state.Partitions()[offset].HasSent() {
+			s.next[offset] = searched
 		}
 	}
 	o.search = s

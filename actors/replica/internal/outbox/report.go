@@ -19,6 +19,9 @@ const pendingSendsMax = 100
 func (o *Outbox) PendingOf(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
 	pending := &messages.PendingSends{Total: uint64(o.waiting[id])}
 	want := min(o.waiting[id], pendingSendsMax)
+	if want == 0 { // most inspected actors have none, and a partition may have thousands of streams
+		return pending
+	}
 	budget := o.env.Budget()
 	for _, st := range slices.SortedFunc(maps.Values(o.partitions[pt.Offset].streams), compareStreams) {
 		for _, s := range st.sends {

@@ -16,8 +16,8 @@ func numbersIn(key []byte) (to, sequence uint64) {
 // These are fields of messages.Send.
 const kindField, fromKindField, fromKeyField = 3, 8, 9
 
-// actorsIn returns the receiver's kind and the sender in the row of a send. It is several times faster than decoding the row.
-// Strings that equal those of the previous row are reused.
+// actorsIn returns the receiver's kind and the sender in the row of a send. It copies no payload, and reuses the strings that
+// equal those of the previous row.
 func actorsIn(row []byte, previous actors.ActorID) (kind []byte, from actors.ActorID, err error) {
 	for len(row) > 0 {
 		field, wireType, size := protowire.ConsumeField(row)
