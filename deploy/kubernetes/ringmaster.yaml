@@ -137,7 +137,7 @@ spec:
             - { name: gossip-udp, containerPort: 7422, protocol: UDP }
           # Without a liveness probe: a node that fails ends its process.
           readinessProbe:
-            httpGet: { path: /readyz, port: api, scheme: HTTPS }
+            httpGet: { path: "/readyz?serving", port: api, scheme: HTTPS }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 2
