@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"testing"
 
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
@@ -21,7 +22,7 @@ func (l *life) build() {
 	l.current = l.site.path("current") // a failure keeps it
 	testkit.BuildAt(l.t, appFolder+"/program", l.current)
 	if *only == "" && !*secret && !*firewall {
-		l.released = testkit.OpenRelease(l.t, l.newestRelease()).Build(l.t, appFolder+"/program", appFolder)
+		l.released = testkit.OpenRelease(l.t, newestRelease(l.t)).Build(l.t, appFolder+"/program", appFolder)
 	}
 }
 
@@ -44,12 +45,14 @@ func (l *life) buildWithShortSessions() {
 }
 
 // newestRelease returns the last commit of RELEASES in the Makefile.
-func (l *life) newestRelease() string {
+func newestRelease(t *testing.T) string {
 	makefile, err := os.ReadFile(filepath.Join(testkit.Root, "Makefile"))
-	l.must(err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	match := regexp.MustCompile(`(?m)^RELEASES +:=.* (\w+)$`).FindSubmatch(makefile)
 	if match == nil {
-		l.t.Fatal("the Makefile has no RELEASES")
+		t.Fatal("the Makefile has no RELEASES")
 	}
 	return string(match[1])
 }

@@ -72,7 +72,11 @@ func (t table) compare(name string, copied table) error {
 
 // export reads a kind from the cluster, or from the source that the flags name.
 func (l *life) export(kind string, flags ...string) (table, error) {
-	o := l.attempt(l.ctx, slices.Concat([]string{"export", kind, "--quiet"}, flags)...)
+	return tableOf(l.attempt(l.ctx, slices.Concat([]string{"export", kind, "--quiet"}, flags)...))
+}
+
+// tableOf reads the output of an export.
+func tableOf(o outcome) (table, error) {
 	if err := o.err(); err != nil {
 		return nil, err
 	}

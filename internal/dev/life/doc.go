@@ -24,6 +24,9 @@
 // 'make soak' runs the workload more slowly on three nodes, without any action, and checks the laws every five minutes.
 // Each resource and each type of row must level off.
 //
+// The tests named TestPlatform use the same application and ledger where users run nodes: in containers, on Kubernetes, as a
+// service, through power cuts, and on other systems. The scripts in the folder platforms run them.
+//
 // To add a feature, use it in package app, and list an operation in features. To add a command, run it in
 // one of the actions. Tests fail until each command, effect of a turn and type of row has its place.
 package life

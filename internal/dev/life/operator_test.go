@@ -49,26 +49,32 @@ func (o outcome) transient() bool {
 	return slices.Contains([]int{cmd.ExitUnreachable, cmd.ExitUnavailable, cmd.ExitDeadline}, o.code)
 }
 
+// execute runs any command line. It gets the given variables, and none of this process's settings for Ringmaster.
+func execute(ctx context.Context, dir string, variables, line []string) outcome {
+	var stdout, stderr bytes.Buffer
+	c := exec.CommandContext(ctx, line[0], line[1:]...)
+	c.Dir = dir
+	c.Stdout, c.Stderr = &stdout, &stderr
+	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RINGMASTER_") })
+	c.Env = append(c.Env, variables...)
+	if err := c.Run(); c.ProcessState == nil {
+		fmt.Fprintln(&stderr, err)
+	}
+	return outcome{line: strings.Join(line, " "), stdout: stdout.String(), stderr: stderr.String(), code: c.ProcessState.ExitCode()}
+}
+
 // attempt runs a command of the deployed program once. The end of ctx kills it.
 func (l *life) attempt(ctx context.Context, args ...string) outcome {
 	ctx, cancel := context.WithTimeout(ctx, *patience)
 	defer cancel()
 	release, _ := json.Marshal(l.site.deployed.release)
-	var stdout, stderr bytes.Buffer
-	line := l.site.commandLine(args)
-	c := exec.CommandContext(ctx, line[0], line[1:]...)
-	c.Dir = l.site.dir
-	c.Stdout, c.Stderr = &stdout, &stderr
-	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RINGMASTER_") })
-	c.Env = append(c.Env, l.site.credentials(), app.ReleaseVariable+"="+string(release))
+	variables := []string{l.site.credentials(), app.ReleaseVariable + "=" + string(release)}
 	if len(l.site.members) > 0 {
-		c.Env = append(c.Env, "RINGMASTER_ADDR="+strings.Join(l.site.addressesOf(l.site.members), ","))
+		variables = append(variables, "RINGMASTER_ADDR="+strings.Join(l.site.addressesOf(l.site.members), ","))
 	}
 	began := time.Now()
-	if err := c.Run(); c.ProcessState == nil {
-		fmt.Fprintln(&stderr, err)
-	}
-	o := outcome{line: strings.Join(args, " "), stdout: stdout.String(), stderr: stderr.String(), code: c.ProcessState.ExitCode()}
+	o := execute(ctx, l.site.dir, variables, l.site.commandLine(args))
+	o.line = strings.Join(args, " ")
 	l.coverage.ran(args)
 	l.note("$ %s  (exit %d, %.1f s)", o.line, o.code, time.Since(began).Seconds())
 	isData := slices.Contains(args, "json") || args[0] == "export" || strings.HasPrefix(o.line, "certs secret")

@@ -36,12 +36,15 @@ var (
 // attachmentBytes is large enough for a value file.
 const attachmentBytes = 24 << 10
 
+// Attachment returns the large value that Describe stores with a text.
+func Attachment(text string) []byte { return bytes.Repeat([]byte(text), attachmentBytes/len(text)) }
+
 func (r Release) profile() *actors.Behavior {
 	options := []actors.Option{
 		actors.On(Describe, func(tx *actors.Tx[*pb.Note], m *pb.Job) (*pb.Job, error) {
 			tx.State.Text = m.Text
 			tx.State.Schema = r.Schema
-			tx.State.Attachment = bytes.Repeat([]byte(m.Text), attachmentBytes/len(m.Text))
+			tx.State.Attachment = Attachment(m.Text)
 			drafts.Put(tx, "latest", &pb.Note{Text: m.Text})
 			tx.Emit(&pb.Note{Text: m.Text})
 			return m, nil
