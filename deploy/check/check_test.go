@@ -10,14 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
 	"helm.sh/helm/v3/pkg/lint"
 	"helm.sh/helm/v3/pkg/lint/support"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -29,33 +27,32 @@ const (
 
 var update = flag.Bool("update", false, "write the manifests")
 
-// render returns the chart's output, in the order of the files' names.
-func render(t *testing.T, values map[string]any) string {
-	t.Helper()
-	chart, err := loader.Load(chartDir)
-	if err != nil {
-		t.Fatal(err)
+// certificate and podMonitor are the types of cert-manager and the Prometheus Operator, as far as the chart uses them.
+type certificate struct {
+	meta.TypeMeta
+	Metadata meta.ObjectMeta
+	Spec     struct {
+		SecretName                    string
+		IssuerRef, PrivateKey         map[string]string
+		Usages, DNSNames, IPAddresses []string
 	}
-	all, err := chartutil.ToRenderValues(chart, values, chartutil.ReleaseOptions{Name: "ringmaster", Namespace: "default"}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	rendered, err := engine.Render(chart, all)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var names []string
-	for name, text := range rendered {
-		if strings.HasSuffix(name, ".yaml") && strings.TrimSpace(text) != "" {
-			names = append(names, name)
+}
+
+type podMonitor struct {
+	meta.TypeMeta
+	Metadata meta.ObjectMeta
+	Spec     struct {
+		Selector            meta.LabelSelector
+		PodMetricsEndpoints []struct {
+			Port, Path, Scheme, Interval, ScrapeTimeout string
+			Relabelings, MetricRelabelings              []map[string]any
+			TLSConfig                                   struct {
+				ServerName string
+				CA, Cert   struct{ Secret core.SecretKeySelector }
+				KeySecret  core.SecretKeySelector
+			}
 		}
 	}
-	slices.Sort(names)
-	var out strings.Builder
-	for _, name := range names {
-		out.WriteString("---\n" + strings.TrimSpace(rendered[name]) + "\n")
-	}
-	return out.String()
 }
 
 // decode checks each object against its Kubernetes type. Unknown fields are errors.
@@ -65,8 +62,9 @@ func decode(t *testing.T, text string) (kinds []string) {
 		"Service":             func() any { return &core.Service{} },
 		"StatefulSet":         func() any { return &apps.StatefulSet{} },
 		"PodDisruptionBudget": func() any { return &policy.PodDisruptionBudget{} },
-		// The type of cert-manager, as far as the chart uses it.
-		"Certificate": func() any { return &map[string]any{} },
+		"ConfigMap":           func() any { return &core.ConfigMap{} },
+		"Certificate":         func() any { return &certificate{} },
+		"PodMonitor":          func() any { return &podMonitor{} },
 	}
 	for document := range strings.SplitSeq(text, "---\n") {
 		var object struct{ Kind string }
@@ -80,9 +78,7 @@ func decode(t *testing.T, text string) (kinds []string) {
 		if create == nil {
 			t.Fatalf("unknown kind %q", object.Kind)
 		}
-		if err := yaml.UnmarshalStrict([]byte(document), create()); err != nil {
-			t.Errorf("%s: %v", object.Kind, err)
-		}
+		unmarshal(t, document, create())
 		kinds = append(kinds, object.Kind)
 	}
 	return kinds

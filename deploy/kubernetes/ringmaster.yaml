@@ -28,7 +28,9 @@ spec:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
   ports:
-    - { name: api, port: 7420, targetPort: api }
+    - name: api
+      port: 7420
+      targetPort: api
 ---
 # For the nodes: one name for all pods, and one for each.
 apiVersion: v1
@@ -108,7 +110,7 @@ spec:
       containers:
         - name: ringmaster
           image: "ringmaster:latest"
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Always
           args: [node]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -117,18 +119,12 @@ spec:
             - { name: RINGMASTER_EXPECT, value: "3" }
             - { name: RINGMASTER_JOIN, value: "ringmaster-nodes:7422" }
             - { name: RINGMASTER_ADVERTISE, value: $(POD_NAME).ringmaster-nodes.$(POD_NAMESPACE).svc }
-            # The pod's name may have the address of the previous pod for a while.
             - { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            # Kubernetes 1.35 and later copies this label from the machine to the pod.
             - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
-            # A deleted pod keeps running while its partitions would have no majority without it.
             - { name: RINGMASTER_STOP_WAIT, value: "600s" }
             - { name: RINGMASTER_TASK_HANDOVER, value: "300s" }
-            # With a cluster secret, each node issues its own certificate. Without one, the nodes share those in /certs.
-            - name: RINGMASTER_CLUSTER_SECRET
-              valueFrom: { secretKeyRef: { name: ringmaster-certs, key: cluster-secret, optional: true } }
-            - name: RINGMASTER_CERT_HOSTS
-              value: "ringmaster,ringmaster.$(POD_NAMESPACE),ringmaster.$(POD_NAMESPACE).svc,ringmaster.$(POD_NAMESPACE).svc.cluster.local"
+            - { name: RINGMASTER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: ringmaster-certs, key: cluster-secret, optional: true } } }
+            - { name: RINGMASTER_CERT_HOSTS, value: "ringmaster,ringmaster.$(POD_NAMESPACE),ringmaster.$(POD_NAMESPACE).svc,ringmaster.$(POD_NAMESPACE).svc.cluster.local" }
             - { name: RINGMASTER_CERTS_DIR, value: /certs }
           ports:
             - { name: api, containerPort: 7420 }

@@ -1,19 +1,12 @@
-{{- /* --reuse-values omits values that the previous chart lacked. */ -}}
-{{- $stopWait := toString (ternary .Values.stopWaitSeconds 600 (hasKey .Values "stopWaitSeconds")) -}}
-{{- $handover := toString (ternary .Values.taskHandoverSeconds 300 (hasKey .Values "taskHandoverSeconds")) -}}
-{{- range $name, $value := dict "stopWaitSeconds" $stopWait "taskHandoverSeconds" $handover -}}
-{{- if not (regexMatch "^(0|[1-9][0-9]*)$" $value) -}}
-{{- fail (printf "%s is %q; write a number of seconds, such as 600" $name $value) -}}
-{{- end -}}
-{{- end -}}
+{{- $name := include "ringmaster.name" . -}}
+{{- $stopWait := include "ringmaster.wait" (list . "stopWaitSeconds" 600 "RINGMASTER_STOP_WAIT") -}}
+{{- $handover := include "ringmaster.wait" (list . "taskHandoverSeconds" 300 "RINGMASTER_TASK_HANDOVER") -}}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "ringmaster.labels" . | nindent 4 }}
+metadata: {{- include "ringmaster.metadata" (dict "root" .) | nindent 2 }}
 spec:
-  serviceName: {{ .Release.Name }}-nodes
-  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  replicas: {{ include "ringmaster.count" (list . "replicas" 3 "nodes") }}
   # A new cluster forms when all its nodes run, so no pod may wait for another to be ready.
   podManagementPolicy: Parallel
   updateStrategy:
@@ -22,11 +15,11 @@ spec:
     # although one with a lower number is down; RINGMASTER_STOP_WAIT covers that.
     rollingUpdate: { maxUnavailable: 1 }
   selector:
-    matchLabels: {{- include "ringmaster.labels" . | nindent 6 }}
+    matchLabels: {{- include "ringmaster.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "ringmaster.labels" . | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+      labels: {{- include "ringmaster.labels" (list . .Values.podLabels) | nindent 8 }}
+      {{- with include "ringmaster.merge" (list .Values.commonAnnotations .Values.podAnnotations) | fromJson }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
@@ -36,69 +29,58 @@ spec:
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ . | quote }}
       {{- end }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
       securityContext:
+        {{- with .Values.podSecurityContext }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{- toYaml . | nindent 10 }}
+          {{- if not (hasKey . "labelSelector") }}
+          labelSelector:
+            matchLabels: {{- include "ringmaster.selector" $ | nindent 14 }}
+          {{- end }}
+        {{- else }}
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "ringmaster.labels" $ | nindent 14 }}
+            matchLabels: {{- include "ringmaster.selector" $ | nindent 14 }}
         {{- end }}
+        {{- end }}
+      {{- with .Values.initContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: ringmaster
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "ringmaster.image" . | nindent 10 }}
           args: [node]
-          env:
-            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
-            - { name: RINGMASTER_NAME, value: $(POD_NAME) }
-            - { name: RINGMASTER_EXPECT, value: {{ .Values.expect | quote }} }
-            - { name: RINGMASTER_JOIN, value: "{{ .Release.Name }}-nodes:7422" }
-            - { name: RINGMASTER_ADVERTISE, value: $(POD_NAME).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc }
-            # The pod's name may have the address of the previous pod for a while.
-            - { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            # Kubernetes 1.35 and later copies this label from the machine to the pod.
-            - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
-            # A deleted pod keeps running while its partitions would have no majority without it.
-            - { name: RINGMASTER_STOP_WAIT, value: "{{ $stopWait }}s" }
-            - { name: RINGMASTER_TASK_HANDOVER, value: "{{ $handover }}s" }
-            {{- if .Values.tls.enabled }}
-            # With a cluster secret, each node issues its own certificate. Without one, the nodes share those in /certs.
-            - name: RINGMASTER_CLUSTER_SECRET
-              valueFrom: { secretKeyRef: { name: {{ .Values.tls.secret }}, key: cluster-secret, optional: true } }
-            - name: RINGMASTER_CERT_HOSTS
-              {{- $service := printf "%s.$(POD_NAMESPACE)" .Release.Name }}
-              value: "{{ .Release.Name }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.cluster.local"
-            - { name: RINGMASTER_CERTS_DIR, value: /certs }
-            {{- else }}
-            - { name: RINGMASTER_INSECURE, value: "true" }
-            {{- end }}
-            {{- range $name, $value := .Values.env }}
-            {{- if kindIs "map" $value }}
-            - { name: {{ $name }}, valueFrom: {{ toJson $value }} }
-            {{- else }}
-            - { name: {{ $name }}, value: {{ $value | quote }} }
-            {{- end }}
-            {{- end }}
+          env: {{- include "ringmaster.env" . | nindent 12 }}
           {{- with .Values.envFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
@@ -118,9 +100,13 @@ spec:
             preStop: { sleep: { seconds: 5 } }
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
+            {{- with .Values.securityContext }}
+            {{- toYaml . | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+            {{- end }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
@@ -129,6 +115,9 @@ spec:
             {{- end }}
             {{- if .Values.tls.enabled }}
             - { name: certs, mountPath: /certs, readOnly: true }
+            {{- end }}
+            {{- if .Values.zones }}
+            - { name: zones, mountPath: /zones, readOnly: true }
             {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
@@ -140,19 +129,23 @@ spec:
           projected:
             defaultMode: 0440
             sources:
-              - secret: { name: {{ .Values.tls.secret }} }
+              - secret: { name: {{ required "tls.secret must name a secret" .Values.tls.secret | toYaml }} }
               {{- with .Values.tls.gossipSecret }}
-              - secret: { name: {{ . }} }
+              - secret: { name: {{ toYaml . }} }
               {{- end }}
         {{- end }}
+        {{- if .Values.zones }}
+        - { name: zones, configMap: { name: {{ $name }}-zones } }
+        {{- end }}
+  {{- /* Kubernetes rejects any change here, including labels. */}}
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
+        storageClassName: {{ toYaml . }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ toYaml .Values.storage.size }}

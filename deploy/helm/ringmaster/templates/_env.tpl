@@ -1,0 +1,80 @@
+{{- /* The chart's own variables, one on each line. */ -}}
+{{- define "ringmaster.ownEnv" -}}
+{{- $name := include "ringmaster.name" . -}}
+{{- $expect := include "ringmaster.count" (list . "expect" 3 "nodes") | int -}}
+{{- $replicas := include "ringmaster.count" (list . "replicas" 3 "nodes") | int -}}
+- { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+- { name: RINGMASTER_NAME, value: $(POD_NAME) }
+- { name: RINGMASTER_EXPECT, value: "{{ min $expect ($replicas | default $expect) }}" }
+- { name: RINGMASTER_JOIN, value: "{{ $name }}-nodes:7422" }
+- { name: RINGMASTER_ADVERTISE, value: $(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc }
+{{- /* The pod's name may have the address of the previous pod for a while. */}}
+- { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+{{- /* Kubernetes 1.35 and later copies this label from the machine to the pod. */}}
+- { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
+{{- if .Values.zones }}
+- { name: RINGMASTER_CONFIG, value: /zones/$(POD_NAME).yaml }
+{{- end }}
+- { name: RINGMASTER_STOP_WAIT, value: "{{ include "ringmaster.count" (list . "stopWaitSeconds" 600 "seconds") }}s" }
+- { name: RINGMASTER_TASK_HANDOVER, value: "{{ include "ringmaster.count" (list . "taskHandoverSeconds" 300 "seconds") }}s" }
+{{- if .Values.tls.enabled }}
+{{- /* With a cluster secret, each node issues its own certificate. Without one, the nodes share those in /certs. */}}
+- { name: RINGMASTER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: {{ toYaml .Values.tls.secret }}, key: cluster-secret, optional: true } } }
+- { name: RINGMASTER_CERT_HOSTS, value: {{ include "ringmaster.hosts" (list . "$(POD_NAMESPACE)") | quote }} }
+- { name: RINGMASTER_CERTS_DIR, value: /certs }
+{{- else }}
+- { name: RINGMASTER_INSECURE, value: "true" }
+{{- end }}
+{{- end }}
+
+{{- /* One variable of the value env. Takes a list: the root, and the variable's name. */ -}}
+{{- define "ringmaster.variable" -}}
+{{- $root := first . -}}
+{{- $name := last . -}}
+{{- $value := get $root.Values.env $name -}}
+{{- if kindIs "map" $value -}}
+- { name: {{ toJson $name }}, valueFrom: {{ toJson $value }} }
+{{- else -}}
+{{- $text := include "ringmaster.text" (list (print "env." $name) $value) -}}
+{{- /* A node reads these two as numbers, so their spelling does not matter. */ -}}
+{{- if and (kindIs "float64" $value) (not (regexMatch "^-?[0-9]+$" $text)) (not (has $name (list "RINGMASTER_TRACE_SAMPLE" "RINGMASTER_WEIGHT"))) -}}
+{{- $installed := include "ringmaster.installed" $root | contains (dict "name" $name "value" (toString $value) | toJson) -}}
+{{- include "ringmaster.refuseNumber" (dict "root" $root "name" (print "env." $name) "text" $text "installed" $installed) -}}
+{{- $text = toString $value -}}
+{{- end -}}
+{{- /* Clients in the cluster need the Service's names too. */ -}}
+{{- if eq $name "RINGMASTER_CERT_HOSTS" -}}
+{{- $text = print (include "ringmaster.hosts" (list $root "$(POD_NAMESPACE)")) "," $text | splitList "," | compact | uniq | join "," -}}
+{{- end -}}
+- { name: {{ toJson $name }}, value: {{ quote $text }} }
+{{- end -}}
+{{- end }}
+
+{{- /* All variables, each once: Helm 4 can't apply a name that repeats. A variable can refer only to those before it. */ -}}
+{{- define "ringmaster.env" -}}
+{{- $given := include "ringmaster.merge" (list .Values.env) | fromJson -}}
+{{- $lines := list -}}
+{{- range $line := include "ringmaster.ownEnv" . | splitList "\n" -}}
+{{- $name := regexFind "[A-Z_]+" $line -}}
+{{- if not (hasKey $given $name) -}}
+{{- $lines = append $lines $line -}}
+{{- else if hasPrefix "POD_" $name -}}
+{{- $lines = append $lines (include "ringmaster.variable" (list $ $name)) -}}
+{{- $given = omit $given $name -}}
+{{- end -}}
+{{- end -}}
+{{- range $name, $_ := $given -}}
+{{- $lines = append $lines (include "ringmaster.variable" (list $ $name)) -}}
+{{- end -}}
+{{- join "\n" $lines -}}
+{{- end }}
+
+{{- /* The longer of a value in seconds and the variable that overrides it. Takes a list: the root, the value, its default, the variable. */ -}}
+{{- define "ringmaster.wait" -}}
+{{- $root := first . -}}
+{{- $override := get ($root.Values.env | default dict) (last .) | toString -}}
+{{- $start := toDate "2006" "2000" -}}
+{{- $seconds := sub (dateModify $override $start | unixEpoch) (unixEpoch $start) -}}
+{{- max $seconds (include "ringmaster.count" (list $root (index . 1) (index . 2) "seconds")) -}}
+{{- end }}
