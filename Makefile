@@ -128,7 +128,7 @@ postgres: ## test the adapter in examples/postgres; needs PostgreSQL's server pr
 	cd examples/postgres && $(GO) test -mod=mod -count=1 .
 
 nginx: ## call a node's API through nginx; NGINX=path selects the program
-	$(GO) test ./cluster/api -count=1 -v -run '^TestBehindNginx$$' -args -nginx=$(or $(NGINX),/usr/sbin/nginx)
+	$(GO) test ./cluster ./cluster/api -count=1 -v -run '^TestBehindNginx$$' -args -nginx=$(or $(NGINX),/usr/sbin/nginx)
 
 s3: ## test backups in SeaweedFS on loopback; needs weed, or micromamba to install it
 	weed=$$(.ci/weed) && $(GO) test ./internal/backups -count=1 -v -run '^TestSeaweedFS$$' -args -weed="$$weed"

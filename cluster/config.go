@@ -24,7 +24,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/machine"
@@ -158,6 +160,10 @@ type Config struct {
 	// certificate, valid for the node's name, and the roots (RootCAs) of the others'.
 	// Default: no TLS, on loopback only.
 	PeerTLS *tls.Config
+	// PublicCertificate is a second certificate for the port for clients, from [certs.NewPublicSource]. Browsers and
+	// other clients get it if they ask for one of its names; see docs/operating/end-users.md. It needs Certificates or
+	// APITLS. Default: none.
+	PublicCertificate *certs.Source
 	// GossipKeys encrypt gossip; each has 16, 24 or 32 bytes. The first one
 	// encrypts, all decrypt. Default: none, on loopback only.
 	GossipKeys [][]byte
@@ -437,11 +443,7 @@ func (c Config) check() error {
 			return fmt.Errorf("AllowOrigins (--allow-origin): %w", err)
 		}
 	}
-	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil && c.exposed() {
-		return errors.New("AccessFile (--access-file) needs certificates (APITLS, " +
-			"--certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
-	}
-	if err := cmp.Or(c.checkMasterZones(), checkRelease(c.Release)); err != nil {
+	if err := cmp.Or(c.checkCertificates(), c.checkMasterZones(), checkRelease(c.Release)); err != nil {
 		return err
 	}
 	if err := checkAdvertise(c.Advertise); err != nil {
@@ -453,6 +455,24 @@ func (c Config) check() error {
 		}
 	}
 	return c.checkTracing()
+}
+
+func (c Config) checkCertificates() error {
+	secure := c.Certificates != nil || c.APITLS != nil
+	switch {
+	case c.AccessFile != "" && !secure && c.exposed():
+		return errors.New("AccessFile (--access-file) needs a cluster secret or Certificates (--certs-dir) " +
+			"unless the node is on loopback: tokens would cross the network in clear text")
+	case c.PublicCertificate != nil && !secure:
+		return errors.New("PublicCertificate (--public-cert) serves only browsers; nodes and commands need the cluster's own " +
+			"certificates, so add a cluster secret from 'ringmaster certs secret', or Certificates (--certs-dir)")
+	case c.PublicCertificate != nil && len(c.PublicCertificate.Config().Certificates) == 0:
+		return errors.New("PublicCertificate has no certificate; create it with certs.NewPublicSource")
+	case c.Expect > 1 && apitypes.ServerOnly((&trust.TLS{Source: c.Certificates, Peer: c.PeerTLS}).Certificate()):
+		// A single node works with such a certificate, and only gets a warning.
+		return errors.New("the node's certificate " + apitypes.ServerOnlyAdvice)
+	}
+	return nil
 }
 
 // exposed reports whether other machines may reach one of the node's ports, or its handler.

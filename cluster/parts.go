@@ -141,7 +141,7 @@ func newParts(cfg Config) *parts {
 		logQueue: logQueue, memory: &memory.Governor{Plan: plan},
 		cfg: cfg, logger: logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
 		faults: faults.New(faults.Config{Allow: cfg.AllowChaos, ClockOffset: cfg.DebugClockOffset, ClockDrift: cfg.DebugClockDrift}),
-		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS},
+		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS, Public: cfg.PublicCertificate},
 	}
 }
 

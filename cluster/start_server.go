@@ -24,12 +24,13 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	}
 	engine := p.backend()
 	operations := p.operations()
+	port := p.trust.Server()
 	cfg := api.Config{
 		Engine: engine, Finalize: engine.Finalize, Operations: operations, Turns: operations.Turns, Routes: p.routes(o),
 		Forward: o.others.Transport, Limits: p.cfg.APILimits, Registry: registry, Logger: p.logger, Chaos: p.faults.Handler(),
 		MemoryShare: p.memory.Share, PauseWork: engine.PauseWork, Relay: p.relay, AwaitRestore: p.cfg.AwaitRestore,
 
-		TLS: p.trust.Server(), RequireCertificate: p.trust.RequiresCertificate(), Access: p.trust.Policy, Audit: p.audit,
+		TLS: p.trust.WithPublic(port), RequireCertificate: p.trust.RequiresCertificate(), Access: p.trust.Policy, Audit: p.audit,
 		AllowOrigins: p.cfg.AllowOrigins, Hosts: []string{p.cfg.Listen, p.cfg.Advertise, p.self.GetApiAddress()},
 
 		Dashboard: p.feed, Masterships: p.history.Masterships.List, Timeline: o.timeline.Events,
@@ -59,7 +60,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	if p.address != nil {
 		p.watchingAddress = startRoutine(p.address.Run)
 	}
-	p.mounted = backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
+	p.mounted = backend.NewMount(server, port, p.cfg.Insecure)
 	serve := func(l net.Listener) {
 		if err := server.Serve(l); err != nil {
 			p.failure.fail(err)

@@ -84,8 +84,10 @@ func (l *loaded) pair(dir, owner string) (*tls.Certificate, error) {
 	if !exists(filepath.Join(dir, owner+".crt")) && exists(filepath.Join(dir, "tls.crt")) {
 		name = "tls"
 	}
-	certFile := filepath.Join(dir, name+".crt")
-	keyFile := filepath.Join(dir, name+".key")
+	return l.pairOf(filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key"))
+}
+
+func (l *loaded) pairOf(certFile, keyFile string) (*tls.Certificate, error) {
 	chain, key, leaf, err := l.match(certFile, keyFile)
 	if err != nil {
 		return nil, err

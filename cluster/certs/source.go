@@ -18,29 +18,35 @@ const checkInterval = 3 * time.Second
 // that are incomplete or do not match are reported and change nothing. Its methods are safe
 // for concurrent use.
 type Source struct {
-	dir, owner string
-	logger     *slog.Logger
-	current    atomic.Pointer[loaded]
+	dir string
+	// load reads the files. previous is nil the first time.
+	load    func(previous *loaded) (*loaded, error)
+	logger  *slog.Logger
+	current atomic.Pointer[loaded]
 
 	// mu guards the fields below.
 	mu      sync.Mutex
 	checked time.Time
 	// problem is the last error; it is logged when it is found twice, because files
 	// are replaced one by one.
-	problem string
+	problem error
 	logged  bool
 }
 
 // NewSource reads the certificates of an owner from a directory. Logger may be nil.
 func NewSource(dir, owner string, logger *slog.Logger) (*Source, error) {
+	return newSource(dir, logger, func(*loaded) (*loaded, error) { return load(dir, owner) })
+}
+
+func newSource(dir string, logger *slog.Logger, load func(previous *loaded) (*loaded, error)) (*Source, error) {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
-	l, err := load(dir, owner)
+	l, err := load(nil)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{dir: dir, owner: owner, logger: logger, checked: time.Now()}
+	s := &Source{dir: dir, load: load, logger: logger, checked: time.Now()}
 	s.current.Store(l)
 	return s, nil
 }
@@ -83,15 +89,24 @@ func (s *Source) check() {
 	}
 	_, err := s.reload()
 	if err == nil {
-		s.problem, s.logged = "", false
 		return
 	}
-	again := s.problem == err.Error()
+	again := s.problem != nil && s.problem.Error() == err.Error()
 	if again && !s.logged {
 		s.logger.Warn("new certificates are unusable; the previous ones stay in use", "dir", s.dir, "error", err)
 	}
-	s.problem = err.Error()
-	s.logged = again
+	s.problem, s.logged = err, again
+}
+
+// Problem returns why the files have been unusable for some seconds, or nil.
+func (s *Source) Problem() error {
+	s.check()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.logged {
+		return nil
+	}
+	return s.problem
 }
 
 // Reload reads the files immediately, for example on SIGHUP. It reports whether the
@@ -105,13 +120,15 @@ func (s *Source) Reload() (changed bool, err error) {
 func (s *Source) reload() (changed bool, err error) {
 	s.checked = time.Now()
 	if s.current.Load().unchanged() {
+		s.problem, s.logged = nil, false
 		return false, nil
 	}
-	l, err := load(s.dir, s.owner)
+	l, err := s.load(s.current.Load())
 	if err != nil {
 		return false, err
 	}
 	s.current.Store(l)
+	s.problem, s.logged = nil, false
 	attributes := []any{"dir", s.dir, "authorities", len(l.roots)}
 	if pairs := l.config.Certificates; len(pairs) > 0 {
 		attributes = append(attributes, "expires", pairs[0].Leaf.NotAfter)

@@ -152,6 +152,9 @@ func (p *peer) dial() (*link, error) {
 		c := current().Clone()
 		c.NextProtos = []string{"http/1.1"} // HTTP/2 has no upgrade
 		conn, err = sched.DialWith(ctx, &tls.Dialer{NetDialer: dialer, Config: c}, "tcp", p.address)
+		if sched.AskForOwnCertificate(c, err) {
+			conn, err = sched.DialWith(ctx, &tls.Dialer{NetDialer: dialer, Config: c}, "tcp", p.address)
+		}
 	} else {
 		conn, err = sched.DialWith(ctx, dialer, "tcp", p.address)
 	}

@@ -162,7 +162,7 @@ func abbreviated(names []string) string {
 
 // CertificateStatus describes a certificate in use.
 type CertificateStatus struct {
-	// Certificate is "node" for the node's own, or "ca" for the CA that issued it.
+	// Certificate is "node" for the node's own, "ca" for the CA that issued it, or "public" for the one for browsers.
 	Certificate string    `json:"certificate"`
 	Subject     string    `json:"subject"`
 	Issuer      string    `json:"issuer"`

@@ -2,6 +2,9 @@ package sched
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"net"
 	"sync/atomic"
 )
@@ -56,4 +59,15 @@ func DialWith(ctx context.Context, d Dialer, network, address string) (net.Conn,
 		return n.Dial(ctx, d, address)
 	}
 	return d.DialContext(ctx, network, address)
+}
+
+// AskForOwnCertificate prepares a second attempt after a handshake that found an unknown CA, and reports whether one may help.
+// If both of a node's certificates have the dialed name, only a client that offers nothing but TLS 1.3 gets the node's own.
+func AskForOwnCertificate(c *tls.Config, err error) bool {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	if !unknown || c.MinVersion >= tls.VersionTLS13 || (c.MaxVersion != 0 && c.MaxVersion < tls.VersionTLS13) {
+		return false
+	}
+	c.MinVersion = tls.VersionTLS13
+	return true
 }

@@ -53,6 +53,9 @@ func dial(ctx context.Context, address string, currentTLS func() *tls.Config) (*
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, buffered, _, err := dialer.Dial(dialing, scheme+address+apitypes.SocketPath)
+	if dialer.TLSConfig != nil && sched.AskForOwnCertificate(dialer.TLSConfig, err) {
+		conn, buffered, _, err = dialer.Dial(dialing, scheme+address+apitypes.SocketPath)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -4,17 +4,16 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/ringmaster/ringmaster/cluster/certs"
 )
 
 // certificateCollector exports when the node's certificates expire, and problems with access.
 type certificateCollector struct{ cfg *Config }
 
 var (
-	certificateExpiryDesc  = desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate")
+	certificateExpiryDesc = desc("certificate_expiry_timestamp_seconds",
+		"When the node's certificate, its CA and its public certificate expire.", "certificate")
 	certificateWarningDesc = desc("certificate_warning_timestamp_seconds",
-		"When the renewal of the node's certificate and of its CA is overdue.", "certificate")
+		"When the renewal of the node's certificate, its CA or its public certificate is overdue.", "certificate")
 	accessProblemsDesc = desc("access_problems", "Problems with certificates, the access file and OIDC issuers that this node sees.",
 		"problem")
 )
@@ -28,7 +27,7 @@ func (c *certificateCollector) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *certificateCollector) Collect(ch chan<- prometheus.Metric) {
-	for _, e := range certs.Expiries(c.cfg.TLS.CurrentAPI()) {
+	for _, e := range c.cfg.TLS.Expiries() {
 		ch <- gaugeOf(certificateExpiryDesc, float64(e.Expires.Unix()), e.Certificate)
 		ch <- gaugeOf(certificateWarningDesc, float64(e.Warning.Unix()), e.Certificate)
 	}

@@ -18,17 +18,18 @@ const rotationGrace = time.Minute
 
 // Names of the alerts of Alerts.
 const (
-	alertRevoked       = "certificate_revoked"
-	alertExpired       = "certificate_expired"
-	alertClientExpires = "client_certificate_expires"
-	alertIssuer        = "oidc_issuer_unavailable"
-	alertOutdated      = "access_file_rejected"
-	alertBehind        = "access_behind"
+	alertRevoked        = "certificate_revoked"
+	alertExpired        = "certificate_expired"
+	alertClientExpires  = "client_certificate_expires"
+	alertIssuer         = "oidc_issuer_unavailable"
+	alertOutdated       = "access_file_rejected"
+	alertBehind         = "access_behind"
+	alertPublicRejected = "public_certificate_rejected"
 )
 
 // Alerts returns the alerts about certificates, access rules and identity providers.
 func (w *CertificateWatch) Alerts(now time.Time) []apitypes.Alert {
-	var alerts []apitypes.Alert
+	alerts := w.publicAlerts(now)
 	check := func(name string, cert *x509.Certificate, at time.Time) {
 		switch {
 		case w.tls.Revoked(cert):
@@ -93,6 +94,7 @@ func (w *CertificateWatch) Problems(now time.Time) map[string]int {
 	const fileProblem = "access_file"
 	counts := map[string]int{
 		alertRevoked: 0, alertExpired: 0, alertClientExpires: 0, alertIssuer: 0, alertOutdated: 0, alertBehind: 0, fileProblem: 0,
+		alertPublicRejected: 0,
 	}
 	for _, a := range w.Alerts(now) {
 		counts[a.Name]++

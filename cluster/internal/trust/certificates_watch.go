@@ -63,6 +63,9 @@ func NewCertificateWatch(
 // Run renews, checks and reads certificates until the context ends. It needs TLS on the port for
 // clients.
 func (w *CertificateWatch) Run(ctx context.Context) {
+	if apitypes.ServerOnly(w.tls.Certificate()) {
+		w.logger.Warn("the node's certificate " + apitypes.ServerOnlyAdvice)
+	}
 	next := time.NewTicker(certificatesInterval)
 	defer next.Stop()
 	var nextRenewal time.Time
@@ -82,7 +85,7 @@ func (w *CertificateWatch) Run(ctx context.Context) {
 }
 
 func (w *CertificateWatch) logExpiring(now time.Time) {
-	expiring := slices.DeleteFunc(certs.Expiries(w.tls.CurrentAPI()), func(e certs.Expiry) bool { return !now.After(e.Warning) })
+	expiring := slices.DeleteFunc(w.tls.Expiries(), func(e certs.Expiry) bool { return !now.After(e.Warning) })
 	if len(expiring) == 0 {
 		w.warned = time.Time{}
 		return
@@ -92,23 +95,30 @@ func (w *CertificateWatch) logExpiring(now time.Time) {
 	}
 	w.warned = now
 	for _, e := range expiring {
-		w.logger.Warn("certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer",
-			"certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
+		message := "certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer"
+		if e.Certificate == apitypes.PublicCertificate {
+			message = "certificate expires soon; renew it at its issuer"
+		}
+		w.logger.Warn(message, "certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
 	}
 }
 
 // Status returns the node's certificates for its status.
 func (w *CertificateWatch) Status(now time.Time) []apitypes.CertificateStatus {
 	var list []apitypes.CertificateStatus
-	for _, e := range certs.Expiries(w.tls.CurrentAPI()) {
+	for _, e := range w.tls.Expiries() {
 		s := apitypes.CertificateStatus{Certificate: e.Certificate, Subject: e.Subject, Issuer: e.Issuer, Expires: e.Expires.UTC()}
 		if now.After(e.Warning) {
 			what := "the certificate of " + w.self.GetName()
-			fix := "ringmaster certs renew"
-			if e.Certificate == "ca" {
-				what, fix = "the CA "+e.Subject, "ringmaster certs renew --ca"
+			fix := ", or with: ringmaster certs renew"
+			switch e.Certificate {
+			case "ca":
+				what, fix = "the CA "+e.Subject, fix+" --ca"
+			case apitypes.PublicCertificate:
+				what = "the public certificate of " + w.self.GetName()
+				fix = ""
 			}
-			s.Warning = what + " " + expiryText(e.Expires, now) + "; renew it at its issuer, or with: " + fix
+			s.Warning = what + " " + expiryText(e.Expires, now) + "; renew it at its issuer" + fix
 		}
 		list = append(list, s)
 	}

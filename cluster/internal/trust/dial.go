@@ -110,8 +110,12 @@ func (t *TLS) dialTLS(ctx context.Context, network, address string) (net.Conn, e
 	current.NextProtos = []string{"h2", "http/1.1"}
 	// The tunnel knows the node by its ID, so the certificate need not have the address.
 	current.InsecureSkipVerify = current.InsecureSkipVerify || verified
-	if current.ServerName == "" {
+	// A name could select the other node's public certificate; see wantsPublic.
+	if current.ServerName == "" && !verified {
 		current.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	if t.Public != nil && current.MaxVersion == 0 {
+		current.MinVersion = tls.VersionTLS13
 	}
 	conn := tls.Client(raw, current)
 	err = conn.HandshakeContext(ctx)

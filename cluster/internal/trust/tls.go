@@ -22,6 +22,8 @@ type TLS struct {
 	Source *certs.Source
 	// API is for the port for clients, and Peer for the links between nodes.
 	API, Peer *tls.Config
+	// Public, if set, has a second certificate for the port for clients; see [TLS.WithPublic].
+	Public *certs.Source
 	// Policy holds the access rules, or is nil if there are no roles.
 	Policy *access.Policy
 	// AccessFile is the file of Policy.

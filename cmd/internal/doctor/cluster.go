@@ -248,6 +248,13 @@ func (d *doctor) checkServed(ctx context.Context) Finding {
 		}
 		findings = append(findings, expiryFinding(m.Name+"'s certificate", cert))
 	}
+	for _, s := range d.ByName() {
+		for _, c := range s.Certificates {
+			if c.Certificate == apitypes.PublicCertificate && c.Warning != "" {
+				findings = append(findings, warning("", "%s", c.Warning))
+			}
+		}
+	}
 	return worst(findings)
 }
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -40,7 +41,7 @@ var nodeChecks = []check{
 	{"file system", (*doctor).checkFileSystem},
 	{"disk space", (*doctor).checkSpace},
 	{"disk speed", (*doctor).checkSpeed},
-	{"certificates", (*doctor).checkCertificates},
+	{"certificates", func(d *doctor, _ context.Context) Finding { return d.withPublicCertificate(d.checkCertificates()) }},
 	{"secret files", (*doctor).checkSecretFiles},
 	{"access tokens", (*doctor).checkTokens},
 	{"advertise", (*doctor).checkAdvertised},
@@ -212,7 +213,7 @@ func syncFinding(prefix string, took time.Duration, how string) Finding {
 
 // checkCertificates reads the node's certificate. The settings check reports files that are
 // missing or do not match.
-func (d *doctor) checkCertificates(context.Context) Finding {
+func (d *doctor) checkCertificates() Finding {
 	if d.Node.CertsDir == "" {
 		return skipped("the node has no --certs-dir")
 	}
@@ -225,6 +226,9 @@ func (d *doctor) checkCertificates(context.Context) Finding {
 		return failure("create a new certificate", "%v", err)
 	}
 	findings := []Finding{expiryFinding("the node's certificate", leaf)}
+	if apitypes.ServerOnly(leaf) {
+		findings = append(findings, warning("", "the node's certificate %s", apitypes.ServerOnlyAdvice))
+	}
 	if d.Node.SecretWarning != "" {
 		findings = append(findings, warning("give all machines the current cluster secret", "%s", d.Node.SecretWarning))
 	}
@@ -237,6 +241,18 @@ func (d *doctor) checkCertificates(context.Context) Finding {
 			"the certificate is not valid for --advertise %s: clients reject it", d.Node.Advertise))
 	}
 	return worst(findings)
+}
+
+// withPublicCertificate returns the finding about the certificate for browsers, if that is worse than the one about the node's own.
+func (d *doctor) withPublicCertificate(own Finding) Finding {
+	source, err := d.Node.ReadPublicCertificate()
+	switch {
+	case err != nil:
+		return failure("correct the files; a running node keeps the previous certificate", "%v", err)
+	case source == nil:
+		return own
+	}
+	return worst([]Finding{own, expiryFinding("the public certificate", source.Config().Certificates[0].Leaf)})
 }
 
 func expiryFinding(what string, cert *x509.Certificate) Finding {
@@ -266,7 +282,7 @@ func (d *doctor) checkSecretFiles(context.Context) Finding {
 			files = append(files, found...)
 		}
 	}
-	for _, file := range []string{d.Node.KeyFile, d.Node.SecretFile} {
+	for _, file := range []string{d.Node.KeyFile, d.Node.SecretFile, cmp.Or(d.Node.PublicKeyFile, d.Node.PublicCertFile)} {
 		if file != "" {
 			files = append(files, file)
 		}

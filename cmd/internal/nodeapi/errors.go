@@ -88,10 +88,15 @@ func (r *Remote) unreached(err error) error {
 	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", strings.Join(r.Addrs, ", "), NetCause(err), next)
 }
 
-// secretAdvice explains a failed connection with a cluster secret. It is empty for other errors.
+// secretAdvice explains a failed connection with a cluster secret, or one that met a public certificate.
+// It is empty for other errors.
 func (r *Remote) secretAdvice(err error) string {
 	if err == nil {
 		return ""
+	}
+	if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && isPublic(failed) {
+		return "this name leads to a certificate for browsers; add the name to the nodes' own certificates " +
+			"(--cert-hosts with a cluster secret), or use a node's address"
 	}
 	secret, _ := r.secret() // an invalid one has failed before the connection
 	if secret == nil {
@@ -140,6 +145,12 @@ func (r *Remote) certificateAdvice(err error) string {
 		return "the node rejected the client certificate in --certs-dir; the node's log has the reason"
 	}
 	return ""
+}
+
+// isPublic reports whether a certificate has the dialed name, but can be no node's own.
+func isPublic(failed *tls.CertificateVerificationError) bool {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](failed.Err)
+	return unknown && apitypes.ServerOnly(failed.UnverifiedCertificates[0])
 }
 
 // isRejection reports whether the node has ended the TLS handshake.

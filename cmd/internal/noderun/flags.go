@@ -82,6 +82,9 @@ func (s *Settings) networkFlags(g cli.FlagGroup) {
 func (s *Settings) securityFlags(g cli.FlagGroup) {
 	g.Add("access-file", &s.AccessFile, "file with tokens and roles; default: access.yaml in --certs-dir, if it exists")
 	g.Add("cert-hosts", &s.CertHosts, "with a cluster secret, further names for the node's certificate, such as a load balancer's")
+	g.Add("public-cert", &s.PublicCertFile, "PEM file with a certificate for browsers and its chain; clients get it by server name",
+		cli.TakesPath)
+	g.Add("public-key", &s.PublicKeyFile, "PEM file with the key of --public-cert; default: that file", cli.TakesPath)
 	g.Add("oidc-ca-file", &s.OIDCCAFile, "PEM file with private CAs of the OIDC issuers in the access file")
 	g.Add("audit-log", &s.AuditLog, "file that records administrative actions; default: audit.log in --data-dir", cli.TakesPath)
 	g.Add("gossip-key-file", &s.KeyFile, "file with gossip keys, one per line; the first one encrypts")

@@ -84,7 +84,7 @@ func (s *Settings) Preview() error {
 	if dir.NodeCertificate() == nil {
 		// The first start creates the certificates.
 		s.CertsDir = ""
-		s.Insecure = true
+		s.Insecure, s.firstStart = true, true
 		return nil
 	}
 	s.CertsDir = dir.Path

@@ -1,6 +1,7 @@
 package noderun
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -33,6 +34,10 @@ type Settings struct {
 	CertHosts  []string
 	// SecretWarning is set by Preview if the secret does not fit the node's files.
 	SecretWarning string
+	// firstStart is set by Preview if the node will create its certificates from a secret.
+	firstStart bool
+	// PublicCertFile and PublicKeyFile have the certificate for browsers, from which Complete sets that of Config.
+	PublicCertFile, PublicKeyFile string
 	// Key and KeyFile have gossip keys, from which Complete sets those of Config.
 	Key, KeyFile string
 	JoinToken    string
@@ -114,6 +119,9 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 			s.AccessFile = file
 		}
 	}
+	if err := s.openPublicCertificate(); err != nil {
+		return err
+	}
 	s.OnReload("gossip keys", func(_ context.Context, running *cluster.Node) (string, error) {
 		changed, err := running.ReloadGossipKeys()
 		if !changed {
@@ -154,6 +162,41 @@ func (s *Settings) openCertificates() (err error) {
 			return "", err
 		}
 		return "new files in " + s.CertsDir, nil
+	})
+	return nil
+}
+
+// ReadPublicCertificate reads the files of --public-cert and --public-key. It returns nil without them.
+func (s *Settings) ReadPublicCertificate() (*certs.Source, error) {
+	switch {
+	case s.PublicCertFile == "" && s.PublicKeyFile == "":
+		return nil, nil
+	case s.PublicCertFile == "":
+		return nil, exit.Errorf(exit.Usage, "--public-key needs --public-cert")
+	}
+	source, err := certs.NewPublicSource(s.PublicCertFile, cmp.Or(s.PublicKeyFile, s.PublicCertFile), s.Logger)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return nil, exit.Errorf(exit.Usage, "--public-cert and --public-key: %w; let the node's user or group read the file, "+
+			"and enter the directories of the file and of its link's target", err)
+	case err != nil:
+		return nil, exit.Errorf(exit.Usage, "--public-cert and --public-key: %w", err)
+	}
+	return source, nil
+}
+
+func (s *Settings) openPublicCertificate() error {
+	source, err := s.ReadPublicCertificate()
+	if source == nil || s.firstStart {
+		return err
+	}
+	s.PublicCertificate = source
+	s.OnReload("public certificate", func(context.Context, *cluster.Node) (string, error) {
+		changed, err := source.Reload()
+		if !changed {
+			return "", err
+		}
+		return "new certificate from " + s.PublicCertFile, nil
 	})
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package testnginx runs nginx with the configuration in docs/guides/clients.md, for tests one or two folders below the root.
+// Package testnginx runs nginx with the configurations in the manual, for tests one or two folders below the root.
 package testnginx
 
 import (
@@ -26,6 +26,8 @@ type Addrs struct {
 	Nodes []string
 	// With the files Certificate and Key, HTTP serves TLS and HTTP/2.
 	Certificate, Key string
+	// CA is the ca.crt of a secure cluster. It selects the configuration for one, which needs Certificate, and has no GRPC or Pages.
+	CA string
 }
 
 const mainConfig = `
@@ -57,7 +59,7 @@ func Start(t *testing.T, program string, addrs Addrs) (stop func() string) {
 		_ = proxy.Wait() // its output says more
 		ended()
 	}()
-	for !listens(running, addrs.HTTP) || !listens(running, addrs.GRPC) {
+	for !listens(running, addrs.HTTP) || (addrs.CA == "" && !listens(running, addrs.GRPC)) {
 		if sched.Sleep(running, 10*time.Millisecond) != nil {
 			t.Fatalf("nginx has ended:\n%s", &output)
 		}
@@ -70,19 +72,26 @@ func Start(t *testing.T, program string, addrs Addrs) (stop func() string) {
 }
 
 func config(t *testing.T, addrs Addrs) []byte {
-	guide, err := os.ReadFile("../../docs/guides/clients.md")
+	page := "../docs/guides/clients.md"
+	if addrs.CA != "" {
+		page = "../docs/operating/end-users.md"
+	}
+	guide, err := os.ReadFile("../" + page)
 	if err != nil {
-		guide, err = os.ReadFile("../docs/guides/clients.md")
+		guide, err = os.ReadFile(page)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if addrs.Certificate != "" {
+	if addrs.Certificate != "" && addrs.CA == "" {
 		addrs.HTTP += fmt.Sprintf(" ssl http2; ssl_certificate %q; ssl_certificate_key %q", addrs.Certificate, addrs.Key)
 	}
 	replacer := strings.NewReplacer(
 		"listen 8080", "listen "+addrs.HTTP, "listen 8420", "listen "+addrs.GRPC, "127.0.0.1:3000", addrs.Pages,
 		"127.0.0.1:7420", addrs.Nodes[0], "127.0.0.1:7430", addrs.Nodes[1], "127.0.0.1:7440", addrs.Nodes[2],
+		"10.0.0.5:7420", addrs.Nodes[0], "10.0.0.6:7420", addrs.Nodes[1], "10.0.0.7:7420", addrs.Nodes[2],
+		"listen 443", "listen "+addrs.HTTP, "/etc/nginx/ca.crt", addrs.CA,
+		"/etc/letsencrypt/live/api.example/fullchain.pem", addrs.Certificate, "/etc/letsencrypt/live/api.example/privkey.pem", addrs.Key,
 	)
 	var servers strings.Builder
 	for _, block := range configBlock.FindAllStringSubmatch(string(guide), -1) {
