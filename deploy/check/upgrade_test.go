@@ -76,8 +76,8 @@ func compareReleases(t *testing.T, installed, upgraded string) {
 		c := pod.Containers[0]
 		all := map[string]any{
 			"name": set.Name, "selector": set.Spec.Selector, "claims": set.Spec.VolumeClaimTemplates, "service name": set.Spec.ServiceName,
-			"policy": set.Spec.PodManagementPolicy, "replicas": set.Spec.Replicas, "service": find[core.Service](t, text, "Service"),
-			"labels": set.Spec.Template.Labels, "machines": pod.NodeSelector, "spread": pod.TopologySpreadConstraints,
+			"policy": set.Spec.PodManagementPolicy, "replicas": set.Spec.Replicas, "service": find[core.Service](t, text, "Service").Spec,
+			"container": c.Name, "labels": set.Spec.Template.Labels, "machines": pod.NodeSelector, "spread": pod.TopologySpreadConstraints,
 			"user": pod.SecurityContext, "image": c.Image, "pull policy": c.ImagePullPolicy, "resources": c.Resources,
 		}
 		for _, v := range c.Env {
@@ -105,6 +105,31 @@ func TestUpgradeAcceptsOnlyTheInstalledNumbers(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s is accepted", values)
 		}
+	}
+}
+
+// Helm's patch would delete both entries of a variable that a released chart lists twice.
+func TestUpgradeReplacesContainerWithRepeatedVariable(t *testing.T) {
+	override := parse(t, `env: { RINGMASTER_ZONE: east }`)
+	name := func(installed string, values map[string]any) string {
+		text, err := release{installed: installed}.render(t, values)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return statefulSet(t, text).Spec.Template.Spec.Containers[0].Name
+	}
+	for commit, old := range releasedCharts(t) {
+		twice, err := release{chart: old}.render(t, override)
+		once, onceErr := release{chart: old}.render(t, nil)
+		if err != nil || onceErr != nil {
+			t.Fatal(err, onceErr)
+		}
+		if name(twice, override) == "ringmaster" || name(twice, nil) == "ringmaster" || name(once, override) == "ringmaster" {
+			t.Errorf("an upgrade from %s patches the container", commit)
+		}
+	}
+	if got := name(render(t, override), override); got != "ringmaster" {
+		t.Errorf("an upgrade from the current chart renames the container to %s", got)
 	}
 }
 

@@ -209,6 +209,7 @@ podMonitor: { enabled: true, secret: viewer, labels: { release: prometheus }, in
 tls:
   extraHosts: [shop.example, 192.0.2.1]
   gossipSecret: gossip
+  publicSecret: public
   certManager: { enabled: true, issuerRef: { name: ca } }
 `
 
@@ -230,6 +231,7 @@ func TestSettingsReachTheirObjects(t *testing.T) {
 		"placement":     pod.Spec.PriorityClassName == "high" && pod.Spec.Affinity.NodeAffinity != nil,
 		"spread":        maps.Equal(pod.Spec.TopologySpreadConstraints[0].LabelSelector.MatchLabels, selector),
 		"security":      pod.Spec.SecurityContext.RunAsUser == nil && pod.Spec.Containers[0].SecurityContext.Privileged != nil,
+		"public cert":   strings.Contains(text, "secretName: public,") && strings.Contains(text, "/public-cert/tls.key"),
 		"sidecar":       pod.Spec.InitContainers[0].Name == "proxy",
 		"service":       service.Spec.Type == "LoadBalancer" && service.Spec.Ports[0].Port == 443,
 		"node port":     service.Spec.Ports[0].NodePort == 30443,

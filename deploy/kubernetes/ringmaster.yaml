@@ -7,6 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
+    helm.sh/chart: ringmaster-0.2.0
 spec:
   # A pod counts as available when its replicas have caught up.
   maxUnavailable: 1
@@ -23,6 +24,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
+    helm.sh/chart: ringmaster-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: ringmaster
@@ -40,6 +42,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
+    helm.sh/chart: ringmaster-0.2.0
 spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
@@ -60,6 +63,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
+    helm.sh/chart: ringmaster-0.2.0
 spec:
   serviceName: ringmaster-nodes
   replicas: 3

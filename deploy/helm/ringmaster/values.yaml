@@ -28,6 +28,8 @@ tls:
   # Another secret with gossip.key, and access.yaml for roles, if something else manages the
   # certificate secret.
   gossipSecret: ""
+  # A secret of type kubernetes.io/tls with a certificate that browsers trust. Nodes show it to clients that ask for its names.
+  publicSecret: ""
   # Further names and IP addresses for the nodes' certificates, such as a load balancer's.
   extraHosts: []
   # Let cert-manager create the certificate secret; needs gossipSecret.
@@ -104,7 +106,7 @@ securityContext: {}
 # With restartPolicy: Always, these are sidecars, which stop after the node.
 initContainers: []
 
-# Further volumes and their mounts, as in a pod. The names data, tmp, certs and zones are taken.
+# Further volumes and their mounts, as in a pod. The names data, tmp, certs, public-cert and zones are taken.
 extraVolumes: []
 extraVolumeMounts: []
 

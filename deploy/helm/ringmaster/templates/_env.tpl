@@ -23,7 +23,12 @@
 - { name: RINGMASTER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: {{ toYaml .Values.tls.secret }}, key: cluster-secret, optional: true } } }
 - { name: RINGMASTER_CERT_HOSTS, value: {{ include "ringmaster.hosts" (list . "$(POD_NAMESPACE)") | quote }} }
 - { name: RINGMASTER_CERTS_DIR, value: /certs }
+{{- if .Values.tls.publicSecret }}
+- { name: RINGMASTER_PUBLIC_CERT, value: /public-cert/tls.crt }
+- { name: RINGMASTER_PUBLIC_KEY, value: /public-cert/tls.key }
+{{- end }}
 {{- else }}
+{{- if .Values.tls.publicSecret }}{{ fail "tls.publicSecret needs tls.enabled" }}{{ end }}
 - { name: RINGMASTER_INSECURE, value: "true" }
 {{- end }}
 {{- end }}
@@ -68,6 +73,27 @@
 {{- $lines = append $lines (include "ringmaster.variable" (list $ $name)) -}}
 {{- end -}}
 {{- join "\n" $lines -}}
+{{- end }}
+
+{{- /*
+Charts before 0.2.0 listed an overridden variable twice. Helm's patch from two entries to one deletes both, so that upgrade
+replaces the container as a whole, by giving it another name. Those charts set no label helm.sh/chart.
+*/ -}}
+{{- define "ringmaster.containerName" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ringmaster.name" .) -}}
+{{- $names := list -}}
+{{- if and $set (not (dig "metadata" "labels" "helm.sh/chart" "" $set)) -}}
+{{- range (include "ringmaster.installed" . | fromJson).env -}}
+{{- $names = append $names .name -}}
+{{- end -}}
+{{- end -}}
+{{- $repeats := ne (len $names) (len (uniq $names)) -}}
+{{- /* If an upgrade added the override, only the previous manifest has both entries. */ -}}
+{{- range include "ringmaster.ownEnv" . | splitList "\n" -}}
+{{- $name := regexFind "[A-Z_]+" . -}}
+{{- $repeats = or $repeats (and (has $name $names) (hasKey ($.Values.env | default dict) $name)) -}}
+{{- end -}}
+{{- ternary "ringmaster-node" "ringmaster" $repeats -}}
 {{- end }}
 
 {{- /* The longer of a value in seconds and the variable that overrides it. Takes a list: the root, the value, its default, the variable. */ -}}

@@ -53,12 +53,13 @@ app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 
 {{- /* An object's metadata. Takes a dict: root, and optionally the name's suffix, labels and annotations. */ -}}
 {{- define "ringmaster.metadata" -}}
+{{- $chart := print "ringmaster-" .root.Chart.Version | replace "+" "_" | trunc 63 | trimAll "-._" -}}
 name: {{ print (include "ringmaster.name" .root) (.suffix | default "") | toYaml }}
 {{- /* The manifests in deploy/kubernetes must fit any namespace. */}}
 {{- if ne .root.Release.Namespace "default" }}
 namespace: {{ toYaml .root.Release.Namespace }}
 {{- end }}
-labels: {{- include "ringmaster.labels" (list .root .labels) | nindent 2 }}
+labels: {{- include "ringmaster.labels" (list .root (merge (dict "helm.sh/chart" $chart) (.labels | default dict))) | nindent 2 }}
 {{- with include "ringmaster.merge" (list .root.Values.commonAnnotations .annotations) | fromJson }}
 annotations: {{- toYaml . | nindent 2 }}
 {{- end }}

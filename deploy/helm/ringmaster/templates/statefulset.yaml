@@ -77,7 +77,7 @@ spec:
       initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
-        - name: ringmaster
+        - name: {{ include "ringmaster.containerName" . }}
           {{- include "ringmaster.image" . | nindent 10 }}
           args: [node]
           env: {{- include "ringmaster.env" . | nindent 12 }}
@@ -116,6 +116,9 @@ spec:
             {{- if .Values.tls.enabled }}
             - { name: certs, mountPath: /certs, readOnly: true }
             {{- end }}
+            {{- if .Values.tls.publicSecret }}
+            - { name: public-cert, mountPath: /public-cert, readOnly: true }
+            {{- end }}
             {{- if .Values.zones }}
             - { name: zones, mountPath: /zones, readOnly: true }
             {{- end }}
@@ -133,6 +136,9 @@ spec:
               {{- with .Values.tls.gossipSecret }}
               - secret: { name: {{ toYaml . }} }
               {{- end }}
+        {{- end }}
+        {{- with .Values.tls.publicSecret }}
+        - { name: public-cert, secret: { secretName: {{ toYaml . }}, defaultMode: 0440 } }
         {{- end }}
         {{- if .Values.zones }}
         - { name: zones, configMap: { name: {{ $name }}-zones } }
