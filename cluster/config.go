@@ -30,6 +30,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -422,6 +423,9 @@ func (c Config) check() error {
 	if err := c.memoryRequest().Check(); err != nil {
 		return fmt.Errorf("Memory (--memory) %w", err)
 	}
+	if err := memory.CheckLimit(); err != nil {
+		return err
+	}
 	if c.SplitBytes < splitBytesMin {
 		return fmt.Errorf("SplitBytes (--split-size) is %d bytes; it must be at least 64 MiB, because groups never merge", c.SplitBytes)
 	}
@@ -493,9 +497,9 @@ type port struct {
 
 func (c Config) ports() []port {
 	return []port{
-		{"Listen", "--listen", c.Listen, c.Certificates != nil || c.APITLS != nil, "a certificate (APITLS, --certs-dir)"},
-		{"PeerListen", "--peer-listen", c.PeerListen, c.Certificates != nil || c.PeerTLS != nil, "a certificate (PeerTLS, --certs-dir)"},
-		{"GossipListen", "--gossip-listen", c.GossipListen, len(c.GossipKeys) > 0, "a gossip key (GossipKeys, --gossip-key-file)"},
+		{"Listen", "--listen", c.Listen, c.Certificates != nil || c.APITLS != nil, "TLS"},
+		{"PeerListen", "--peer-listen", c.PeerListen, c.Certificates != nil || c.PeerTLS != nil, "TLS"},
+		{"GossipListen", "--gossip-listen", c.GossipListen, len(c.GossipKeys) > 0, "a gossip key"},
 	}
 }
 
@@ -511,7 +515,9 @@ func (p *port) check(insecure bool) error {
 		return nil
 	}
 	return fmt.Errorf("%s (%s) %s accepts connections from other machines without %s; "+
-		"use --certs-dir, a directory with ca.crt, node.crt, node.key (a certificate for the node's name) and gossip.key, "+
+		"create a cluster secret with 'ringmaster certs secret', "+
+		"and give it to all nodes in RINGMASTER_CLUSTER_SECRET or --cluster-secret-file. "+
+		"Or set Certificates (--certs-dir) and GossipKeyFile (--gossip-key-file), "+
 		"or Insecure (--insecure) if everyone who can reach the node may read and change everything",
 		p.field, p.flag, p.address, p.lacks)
 }
@@ -527,7 +533,7 @@ var releaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+/:@-]*$`)
 
 func checkRelease(name string) error {
 	if len(name) > machine.ReleaseBytesMax || !releaseName.MatchString(name) {
-		return fmt.Errorf("the Release (--release) %.80q must have up to %d letters, digits and characters of ._+-/:@, "+
+		return fmt.Errorf("Release (--release) %.80q must have up to %d letters, digits and characters of ._+-/:@, "+
 			"and start with a letter or digit", name, machine.ReleaseBytesMax)
 	}
 	return nil

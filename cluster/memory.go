@@ -50,6 +50,10 @@ func (p *parts) logMemory() {
 		"memtable", memory.Format(c.MemTableBytes), "cache", memory.Format(c.CacheBytes),
 		"active_actors", memory.Format(c.ReplicaLimits.ActivationBytes), "unwritten", memory.Format(c.ReplicaLimits.UnwrittenBytes),
 		"calls", memory.Format(c.APILimits.CallBytes), "live_queries", c.APILimits.LiveQueries)
+	if c.Memory > 0 && plan.Source == memory.Cgroup {
+		p.logger.Warn("--memory exceeds the cgroup's limit, so the budget follows from the limit; raise the limit, or lower --memory",
+			"memory", memory.Format(c.Memory), "limit", memory.Format(plan.Available), "budget", memory.Format(plan.Budget))
+	}
 	if plan.Available > 0 && plan.Budget > plan.Available {
 		p.logger.Warn("the memory budget exceeds the available memory, so the kernel may kill the node; add memory, or lower --memory",
 			"budget", memory.Format(plan.Budget), "available", memory.Format(plan.Available), "minimum", memory.Format(memory.Min))

@@ -158,7 +158,7 @@ func (a *app) configCheckCommand() *cobra.Command {
 				return err
 			}
 			for i, p := range v.Problems {
-				v.Problems[i].Text = strings.TrimPrefix(p.Text, cluster.ErrConfig.Error()+": ")
+				v.Problems[i].Text = noderun.WithoutFieldNames(strings.TrimPrefix(p.Text, cluster.ErrConfig.Error()+": "))
 			}
 			names := func() (keys []string) {
 				for _, p := range v.Problems {

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -59,7 +60,7 @@ func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 	if _, explicit := errors.AsType[*exit.Error](err); !a.started && !explicit {
 		code = exit.Usage // cobra rejected the command line
 	}
-	message := strings.TrimSpace(err.Error())
+	message := noderun.WithoutFieldNames(strings.TrimSpace(err.Error()))
 	if code == exit.Usage {
 		message += a.sources.Origins(message)
 	}

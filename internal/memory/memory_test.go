@@ -15,11 +15,23 @@ func TestBudgetAndItsSource(t *testing.T) {
 		{512 * mib, 16 * gib, gib, 512 * mib, Configured},
 		{0, 16 * gib, 5 * gib, 4 * gib, Cgroup},
 		{0, 16 * gib, 0, 8 * gib, Machine},
-		{0, 16 * gib, 200 * mib, Min, Cgroup}, // the node warns, but starts
+		{0, 16 * gib, 300 * mib, Min, Cgroup},
+		{8 * gib, 16 * gib, 5 * gib, 4 * gib, Cgroup},
 		{0, 0, 0, 2 * gib, Assumed},
 	} {
 		if p := (Request{Budget: c.asked}).planFor(c.total, c.limit, 0); p.Budget != c.budget || p.Source != c.source {
 			t.Errorf("%+v: got %s from %s", c, Format(p.Budget), p.Source)
+		}
+	}
+}
+
+func TestBudgetNeverExceedsTheLimit(t *testing.T) {
+	for _, limit := range []int{4 * mib, 64 * mib, Min - 1, Min, Min + 1, 320 * mib, gib} {
+		for _, asked := range []int{0, Min, 512 * mib, 64 * gib} {
+			budget := Request{Budget: asked}.planFor(16*gib, limit, 0).Budget
+			if err := checkLimit(limit); (err != nil) != (budget > limit) {
+				t.Errorf("limit %s, --memory %s: got %s and %v", Format(limit), Format(asked), Format(budget), err)
+			}
 		}
 	}
 }

@@ -31,7 +31,7 @@ const (
 
 // Sources of a budget.
 const (
-	// Configured is a budget from --memory or cluster.Config.
+	// Configured is a budget from --memory or cluster.Config. One above the control group's limit is ignored.
 	Configured = "configured"
 	// Cgroup is four fifths of the control group's limit. The kernel charges socket buffers and
 	// unwritten file pages to the group too.
@@ -86,6 +86,20 @@ func (r Request) Check() error {
 	return nil
 }
 
+// CheckLimit returns an error if the control group's limit is below the smallest budget. The kernel would kill a node under load.
+func CheckLimit() error {
+	_, limit, _ := machine.MemoryLimits() // zero if it is unknown
+	return checkLimit(size(limit))
+}
+
+func checkLimit(limit int) error {
+	if limit == 0 || limit >= Min {
+		return nil
+	}
+	return fmt.Errorf("the memory limit of this container or service (cgroup) is %s, but a node needs at least %s; raise it to %s or more",
+		Format(limit), Format(Min), Format(Min/4*5))
+}
+
 // Plan divides the budget, which defaults to a share of what the machine allows.
 func (r Request) Plan() Plan {
 	total, limit, _ := machine.MemoryLimits() // zeros if they are unknown
@@ -99,7 +113,7 @@ func size(bytes uint64) int { return int(min(bytes, uint64(^uint(0)>>1))) }
 func (r Request) planFor(total, limit, goLimit int) Plan {
 	budget, source := r.Budget, Configured
 	switch {
-	case budget > 0:
+	case budget > 0 && (limit == 0 || budget <= limit):
 	case limit > 0:
 		budget, source = limit/5*4, Cgroup
 	case total > 0:

@@ -226,7 +226,7 @@ func (w *Watcher) look(ctx context.Context) {
 	case !n.Has(w.current):
 		w.report(Problem{
 			Message: fmt.Sprintf("advertises %s, which its machine no longer has", w.current),
-			Fix:     "bring that network back, or restart the node with another Advertise (--advertise)",
+			Fix:     "bring that network back, or restart the node with another --advertise",
 		})
 	default:
 		if e.Linked {
@@ -249,7 +249,7 @@ func (w *Watcher) move(ctx context.Context, to Choice) {
 	}
 	switch {
 	case err != nil:
-		p.Fix = fmt.Sprintf("set Advertise (--advertise) to %s; the node cannot store its address: %v", to.Addr, err)
+		p.Fix = fmt.Sprintf("set --advertise to %s; the node cannot store its address: %v", to.Addr, err)
 	case w.cfg.Dir == "":
 		p.Fix = fmt.Sprintf("set Advertise (--advertise) to %s", to.Addr)
 	case w.cfg.Moves != nil:
@@ -269,7 +269,7 @@ func (w *Watcher) missingLink(contacts []contact) Problem {
 	if i := slices.IndexFunc(contacts, func(c contact) bool { return c.accepted && c.local != w.current }); i >= 0 {
 		return Problem{
 			Message: fmt.Sprintf("advertises %s, but a node that reaches it at %s has no link to it", w.current, contacts[i].local),
-			Fix:     "open the peer port at the first address, or set Advertise (--advertise) to an address that all nodes reach",
+			Fix:     "open the peer port at the first address, or set --advertise to an address that all nodes reach",
 		}
 	}
 	return Problem{}

@@ -72,7 +72,8 @@ func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 	add(machineChecks, "")
 	switch {
 	case d.SettingsErr != nil:
-		v.Checks = append(v.Checks, Finding{Check: "settings", Result: Failure, Detail: d.SettingsErr.Error(), Fix: "correct the setting"})
+		detail := noderun.WithoutFieldNames(d.SettingsErr.Error())
+		v.Checks = append(v.Checks, Finding{Check: "settings", Result: Failure, Detail: detail, Fix: "correct the setting"})
 		add(nodeChecks, "the node's settings are invalid")
 	case d.Node == nil:
 		add(nodeChecks, unknownSettings)

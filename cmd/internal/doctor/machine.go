@@ -63,7 +63,11 @@ func (d *doctor) checkMemory(context.Context) Finding {
 	}
 	budget := term.Size(uint64(plan.Budget))
 	available := term.Size(uint64(plan.Available))
-	switch {
+	switch tooLow := memory.CheckLimit(); {
+	case tooLow != nil:
+		return failure("", "%v", tooLow)
+	case plan.Source == memory.Cgroup && d.Node != nil && d.Node.Memory > 0:
+		return warning("raise the limit, or lower --memory", "--memory exceeds the limit of %s, so the budget is %s", available, budget)
 	case plan.Available == 0:
 		return skipped("%v", machine.ErrUnsupported)
 	case plan.Budget > plan.Available:

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/machine"
@@ -56,7 +57,7 @@ func (d *doctor) checkSettings(context.Context) Finding {
 		_, err = n.WithDefaults()
 	}
 	if err != nil {
-		return failure("correct the setting; 'ringmaster config show' lists the sources", "%v", err)
+		return failure("correct the setting; 'ringmaster config show' lists the sources", "%s", noderun.WithoutFieldNames(err.Error()))
 	}
 	return passed("valid")
 }
