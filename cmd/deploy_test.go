@@ -57,6 +57,7 @@ func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 	const pendingCalls = 15 * time.Second
 	for file, setting := range map[string]string{
 		"systemd/ringmaster.service":                 `TimeoutStopSec=(\d+)`,
+		"../cmd/scaffold/template/compose.yaml.tmpl": `stop_grace_period: (\d+)s`,
 		"compose/compose.yaml":                       `stop_grace_period: (\d+)s`,
 		"kubernetes/ringmaster.yaml":                 `terminationGracePeriodSeconds: (\d+)`,
 		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: {{ add \$stopWait \$handover (\d+) }}`,

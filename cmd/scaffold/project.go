@@ -134,8 +134,8 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 func (p *Project) nameOf(name string) string {
 	name = strings.TrimSuffix(path.Base(name), ".tmpl")
 	switch name {
-	case "gitignore":
-		return ".gitignore"
+	case "gitignore", "dockerignore":
+		return "." + name
 	case "messages.proto":
 		return p.Name + ".proto"
 	}
@@ -152,6 +152,8 @@ func (p *Project) fill(name string) ([]byte, error) {
 	data := map[string]any{
 		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service, "Web": p.Web,
 		"Hyphenated": strings.Contains(p.Kind, "-"), "Ringmaster": Ringmaster, "Package": strings.ReplaceAll(p.Name, "-", "_"),
+		// An image's name has no separators in a row or at its end.
+		"Image": strings.Join(strings.FieldsFunc(p.Name, func(r rune) bool { return r == '-' || r == '_' }), "-"),
 	}
 	if err := t.Execute(&out, data); err != nil {
 		return nil, err

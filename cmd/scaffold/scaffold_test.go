@@ -47,7 +47,8 @@ func filesOf(t *testing.T, p scaffold.Project) map[string]string {
 func TestFiles(t *testing.T) {
 	files := filesOf(t, scaffold.Project{Name: "shop", Library: checkout(t)})
 	want := []string{
-		".gitignore", "AGENTS.md", "README.md", "behavior.go", "behavior_test.go", "go.mod", "go.sum",
+		".dockerignore", ".gitignore", "AGENTS.md", "Dockerfile", "README.md", "behavior.go", "behavior_test.go", "compose.yaml",
+		"go.mod", "go.sum",
 		"main.go", "scenario.go", "shop.pb.go", "shop.proto", "sim_test.go",
 	}
 	var got []string

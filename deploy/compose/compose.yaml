@@ -1,7 +1,7 @@
 # Three nodes, Prometheus and Grafana on one machine, for development and tests:
 #
 #   make image
-#   echo "RINGMASTER_CLUSTER_SECRET=$(docker run --rm ringmaster certs secret)" >deploy/compose/.env
+#   (umask 077; set -C; echo "RINGMASTER_CLUSTER_SECRET=$(docker run --rm ringmaster certs secret)" >deploy/compose/.env)
 #   docker compose -f deploy/compose/compose.yaml up -d
 #   docker compose -f deploy/compose/compose.yaml exec n1 ringmaster status
 #
@@ -27,6 +27,9 @@ x-node: &node
     <<: *secret
     RINGMASTER_EXPECT: "3"
     RINGMASTER_JOIN: n1:7422,n2:7422,n3:7422
+    # By default, each node would take half of the machine's memory.
+    RINGMASTER_MEMORY: ${RINGMASTER_MEMORY:-1GiB}
+    RINGMASTER_AWAIT_RESTORE: ${RINGMASTER_AWAIT_RESTORE:-false}
 
 services:
   n1:
