@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -244,6 +245,12 @@ func (w *walk) route(route string) bool {
 	case route == access.RouteKnown:
 		for _, r := range oddRequests() {
 			w.try(r)
+		}
+	case route == routes.Relay:
+		for _, path := range []string{"/v1/status", "/v1/actors/diary/alice", "/v1/link"} {
+			if status := w.try(httpRequest("GET /v1/nodes/another"+path, "")); status != http.StatusForbidden {
+				w.t.Errorf("relay of %s: status %d", path, status)
+			}
 		}
 	case route == access.RouteDebug:
 		w.debugRoute()

@@ -35,6 +35,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 
 		Dashboard: p.feed, Masterships: p.history.Masterships.List, Timeline: o.timeline.Events,
 		Tasks: p.status.Tasks, Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
+		Tunnels: trust.RelayTunnels{TLS: p.trust, Node: p.members.Node},
 		Sampler: &p.turns.Sampler, Release: p.cfg.Release,
 	}
 	if p.cfg.AllowChaos {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/sockets"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
@@ -44,6 +45,8 @@ type Config struct {
 	// Forward carries requests for kinds that only other nodes serve. Nil: such requests
 	// fail.
 	Forward http.RoundTripper
+	// Tunnels carries the requests that clients address to another node. Nil: such requests fail.
+	Tunnels calls.Tunnels
 	// Sampler supplies turns to rehearsals, and Release names the release that runs them. Nil: the path does not exist.
 	Sampler *turnwatch.Sampler
 	Release string

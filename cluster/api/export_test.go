@@ -12,7 +12,7 @@ import (
 // state of a member.
 func Routes(s *Server) []string {
 	names := []string{
-		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
+		access.RouteKnown, access.RouteForward, routes.Relay, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
 		httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteRead, httpio.RouteDelete,
 		httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,

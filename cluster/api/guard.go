@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -127,6 +128,8 @@ func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on
 	switch rule.Route {
 	case "GET /v1/access", "GET " + wire.LinkPath, access.RouteForward:
 		return true
+	case routes.Relay:
+		return false
 	}
 	if rpc && rule.Needs&(access.Call|access.ReadState) != 0 {
 		return i.Has(rule.Needs)
@@ -245,7 +248,7 @@ func describeTarget(t httpio.Target, r *http.Request) string {
 }
 
 func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on httpio.Target, cause string) {
-	if route == access.RouteKnown || route == access.RouteForward {
+	if route == access.RouteKnown || route == access.RouteForward || route == routes.Relay {
 		route = r.Method + " " + r.URL.Path
 	}
 	name := on.Name

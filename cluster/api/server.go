@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
@@ -36,6 +37,7 @@ type Server struct {
 	connections *connections
 	certified   certifiedConnections
 	spare       *spareConnections
+	relay       *calls.Relay
 	incomplete  *dispatch.Evictor
 	origins     *crossOrigin
 	router      *router
@@ -178,6 +180,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r, badTicket := withTicketInHeader(r)
 	defer s.recovered(w, r)
 	s.certified.admit(w, r)
+	r, otherNode, undeliverable := s.relay.Receive(w, r)
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		s.access.ServesAt(local)
 	}
@@ -198,6 +201,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer out.grpc.finish()
 	}
 	noRoom := endSpare(w, r)
+	if undeliverable != nil {
+		undeliverable.Write(w)
+		return
+	}
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
 	}
@@ -221,11 +228,17 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		noRoom.Write(w)
 		return
 	}
-	if s.cfg.Pages != nil && s.router.isPage(r) {
+	var match httpio.Match
+	switch {
+	case otherNode != "":
+		match = s.relay.Match(otherNode)
+	case s.cfg.Pages != nil && s.router.isPage(r):
 		s.cfg.Pages.ServeHTTP(w, r)
 		return
+	default:
+		match = s.router.match(r)
 	}
-	s.guard.serve(w, r, s.router.match(r), func(client *access.Identity) {
+	s.guard.serve(w, r, match, func(client *access.Identity) {
 		out.limited.client = client
 		if body != nil {
 			body.client = client

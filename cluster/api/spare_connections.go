@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
@@ -130,6 +131,9 @@ func connContext(ctx context.Context, conn net.Conn) context.Context {
 	ctx = withCertified(streams.ConnContext(ctx, conn), conn)
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
+	}
+	if tunnel, ok := conn.(interface{ SecureTunnel() bool }); ok {
+		ctx = calls.WithTunnel(ctx, tunnel.SecureTunnel())
 	}
 	spare, _ := conn.(*spareConn)
 	return context.WithValue(ctx, spareKey{}, spare)

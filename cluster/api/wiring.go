@@ -179,6 +179,9 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Transport: cfg.Forward, Secure: cfg.TLS != nil, Engine: cfg.Engine, Kinds: p.kinds, Callers: p.callers,
 		Names: p.names, Logger: cfg.Logger, Watches: p.watches, Life: life,
 	}
+	s.relay = &calls.Relay{
+		Tunnels: cfg.Tunnels, Forwarder: forwarder, TLS: cfg.TLS, Self: func() string { return cfg.Engine.Route().GetNodeId() },
+	}
 	subscribers := &calls.Subscribers{Hub: p.hub, Callers: p.callers}
 	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}
 	s.router.outcomes = outcomes

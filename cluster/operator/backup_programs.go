@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,7 +26,7 @@ func (o *Operator) programs(ctx context.Context, t *topology) []*messages.Progra
 	})
 	addresses := map[string]string{}
 	for _, m := range members {
-		addresses[m.Name] = m.APIAddress
+		addresses[m.Name] = nodehttp.AddressOf(&m)
 	}
 	return schema.GatherPrograms(slices.Sorted(maps.Keys(addresses)), func(name string) *messages.ProgramDescription {
 		return o.programOf(ctx, addresses[name])

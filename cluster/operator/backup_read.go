@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -144,7 +145,7 @@ func (r *partitionReader) read(ctx context.Context) error {
 	err = r.copy(ctx, bufio.NewReaderSize(body, 256<<10), out)
 	file, closeErr := out.Close()
 	if err := cmp.Or(err, closeErr); err != nil {
-		return fmt.Errorf("read partition %d from %s: %w", r.partition, r.address, err)
+		return fmt.Errorf("read partition %d from %s: %w", r.partition, nodehttp.HostPort(r.address), err)
 	}
 	r.file = file
 	_, r.file.Node = r.snapshot.topology.master(r.partition)

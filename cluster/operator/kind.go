@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -80,7 +81,7 @@ func (o *Operator) readKindOfNodes(ctx context.Context, kind string, s *snapshot
 			for _, p := range partitions {
 				query := url.Values{"id": {s.id}, "partition": {strconv.FormatUint(p, 10)}, "kind": {kind}}
 				if err := o.readChunks(ctx, address, apitypes.BackupRowsPath+"?"+query.Encode(), p, limit, to); err != nil {
-					stop(fmt.Errorf("read partition %d from %s: %w", p, address, err))
+					stop(fmt.Errorf("read partition %d from %s: %w", p, nodehttp.HostPort(address), err))
 					return
 				}
 			}

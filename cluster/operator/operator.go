@@ -24,7 +24,8 @@ import (
 // Operator makes backups, restores them and recovers partitions, through the nodes' ports
 // for clients. Its methods may be called from any goroutine.
 type Operator struct {
-	// Addrs are the host:port of some nodes; the operator learns the others from them.
+	// Addrs are the host:port of some nodes; the operator learns the others from them. These nodes relay the requests for
+	// members that the operator cannot reach, so one forwarded port or load balancer is enough.
 	Addrs []string
 	// TLS secures the connections. Default: no TLS.
 	TLS *tls.Config
@@ -37,7 +38,8 @@ type Operator struct {
 	// Say, if set, receives progress messages for the user.
 	Say func(format string, args ...any)
 
-	http *http.Client
+	http   *http.Client
+	routes *nodehttp.Routes
 	// learned are addresses from the status of nodes. With them, a command can continue after the
 	// node that it was given has failed.
 	learned *addressList
@@ -55,6 +57,7 @@ func New(o Operator) *Operator {
 		transport = &http.Transport{DialContext: sched.Dial, TLSClientConfig: o.TLS, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16}
 	}
 	o.http = access.Client(transport, o.Token)
+	o.routes = &nodehttp.Routes{Entries: o.Addrs}
 	o.learned = &addressList{}
 	if o.Say == nil {
 		o.Say = func(string, ...any) {}
@@ -76,8 +79,9 @@ func (o *Operator) learn(members []apitypes.MemberStatus) {
 	o.learned.mu.Lock()
 	defer o.learned.mu.Unlock()
 	for _, m := range members {
-		if m.APIAddress != "" && !slices.Contains(o.Addrs, m.APIAddress) && !slices.Contains(o.learned.list, m.APIAddress) {
-			o.learned.list = append(o.learned.list, m.APIAddress)
+		address := nodehttp.AddressOf(&m)
+		if address != "" && !slices.Contains(o.Addrs, m.APIAddress) && !slices.Contains(o.learned.list, address) {
+			o.learned.list = append(o.learned.list, address)
 		}
 	}
 }
@@ -111,7 +115,7 @@ func rejected(err error) bool {
 }
 
 func (o *Operator) client() nodehttp.Client {
-	return nodehttp.Client{Do: o.http.Do, Secure: o.TLS != nil, BytesMax: responseBytesMax}
+	return nodehttp.Client{Do: o.http.Do, Secure: o.TLS != nil, BytesMax: responseBytesMax, Routes: o.routes}
 }
 
 // nodeError converts an error response to a NodeError. It returns other errors unchanged.
@@ -155,7 +159,7 @@ func (o *Operator) call(ctx context.Context, method, address, path string, reque
 		return nodeError(method, path, err)
 	}
 	if err := proto.Unmarshal(data, response); err != nil {
-		return fmt.Errorf("%s: invalid response to %s: %w", address, path, err)
+		return fmt.Errorf("%s: invalid response to %s: %w", nodehttp.HostPort(address), path, err)
 	}
 	return nil
 }

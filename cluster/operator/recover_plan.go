@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -152,15 +153,16 @@ func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.Cop
 				}
 				r.Copies = slices.DeleteFunc(r.GetCopies(), (*messages.CopyReport).GetDuplicate)
 				if !nodes[r.GetNodeId()] {
-					nodes[r.GetNodeId()], found[address] = true, r
+					// A given address may lead to another node next time.
+					nodes[r.GetNodeId()], found[nodehttp.MemberAddress(r.GetNodeId(), address)] = true, r
 				}
 				for _, m := range r.GetTable().GetMembers() {
-					learned = append(learned, m.GetApiAddress())
+					learned = append(learned, nodehttp.MemberAddress(m.GetNodeId(), m.GetApiAddress()))
 				}
 			})
 		}
 		wait.Wait()
-		next = slices.DeleteFunc(learned, func(a string) bool { return asked[a] })
+		next = slices.DeleteFunc(learned, func(a string) bool { return asked[a] || found[a] != nil })
 	}
 	if len(found) == 0 {
 		return nil, nil, fmt.Errorf("%w: %w", hostport.ErrUnreachable, errors.Join(errs...))

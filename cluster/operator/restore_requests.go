@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
@@ -166,7 +167,7 @@ func (r *restore) sendOnce(ctx context.Context, p uint64, step *messages.Restore
 	case err != nil:
 		return nil, err
 	case len(response.GetPartitions()) != 1:
-		return nil, fmt.Errorf("%s: the response lacks the state of partition %d", address, p)
+		return nil, fmt.Errorf("%s: the response lacks the state of partition %d", nodehttp.HostPort(address), p)
 	}
 	return response.GetPartitions()[0], nil
 }

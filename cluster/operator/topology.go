@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,11 +45,12 @@ func (o *Operator) topologyOf(ctx context.Context, address string) (*topology, e
 		return nil, err
 	}
 	if status.ClusterID == "" || status.PartitionCount == 0 {
-		return nil, fmt.Errorf("%s: the node has not joined a cluster yet: %s", address, status.Waiting)
+		return nil, fmt.Errorf("%s: the node has not joined a cluster yet: %s", nodehttp.HostPort(address), status.Waiting)
 	}
 	t := &topology{status: status, address: address, addresses: map[string]string{}, names: map[string]string{}}
 	for _, m := range status.Members {
-		t.addresses[m.NodeID], t.names[m.NodeID] = m.APIAddress, m.Name
+		t.addresses[m.NodeID] = nodehttp.AddressOf(&m)
+		t.names[m.NodeID] = m.Name
 	}
 	return t, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/internal/clientcert"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
@@ -83,7 +84,8 @@ func (s *Server) renew(w http.ResponseWriter, r *http.Request) (*renewResponse, 
 		return nil, err
 	}
 	old := s.member(r.TLS)
-	if old == nil {
+	// Certificates are public, so a node could vouch for another member's, and get one with that member's name.
+	if old == nil || clientcert.IsVouched(r.Context()) {
 		return nil, &api.RouteError{
 			Status: http.StatusForbidden, Code: apitypes.CodeForbidden, Message: "only members of the cluster can renew their certificate",
 		}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -27,8 +28,11 @@ func (t *Transport) DialTunnel(ctx context.Context, nodeID string) (conn net.Con
 		conn, _, err := t.open(ctx, nodeID, address, tunnelLane, t.config.HandshakeTimeout)
 		return conn, err
 	})
+	if err != nil {
+		return nil, false, err
+	}
 	_, secure = conn.(*tls.Conn)
-	return tunnelOf(conn, nil), secure, err
+	return tunnelOf(conn, nil), secure, nil
 }
 
 // Tunnels returns the listener for the tunnels of other nodes. They are refused before this call, and after the listener's Close.
@@ -98,26 +102,27 @@ func (l *tunnelListener) isClosed() bool {
 	}
 }
 
-// secureTunnel hides the link's TLS, which an HTTP server would take for that of its client.
-type secureTunnel struct {
+// tunnel hides the link's TLS, which an HTTP server would take for that of its client.
+type tunnel struct {
 	net.Conn
 	raw   net.Conn
 	local net.Addr
 }
 
 func tunnelOf(conn net.Conn, local net.Addr) net.Conn {
-	secured, ok := conn.(*tls.Conn)
-	if !ok {
-		return conn
+	t := &tunnel{Conn: conn, raw: conn, local: conn.LocalAddr()}
+	if secured, ok := conn.(*tls.Conn); ok {
+		t.raw = secured.NetConn()
+		t.local = cmp.Or(local, t.local)
 	}
-	if local == nil {
-		local = conn.LocalAddr()
-	}
-	return &secureTunnel{Conn: conn, raw: secured.NetConn(), local: local}
+	return t
 }
 
+// SecureTunnel reports whether certificates have authenticated both ends. The API's server recognizes tunnels by this method.
+func (t *tunnel) SecureTunnel() bool { return t.raw != t.Conn }
+
 // Close sends no closing alert, which would wait for the other side.
-func (s *secureTunnel) Close() error { return s.raw.Close() }
+func (t *tunnel) Close() error { return t.raw.Close() }
 
 // LocalAddr implements net.Conn.
-func (s *secureTunnel) LocalAddr() net.Addr { return s.local }
+func (t *tunnel) LocalAddr() net.Addr { return t.local }

@@ -1,6 +1,8 @@
 // Package nodehttp sends requests to the HTTP API of nodes, for commands and for other nodes.
 //
-// A request is sent once. Timeouts, retries, credentials and redirects are up to the caller, through the context and [Client.Do].
+// A request for one member goes to its address or through a relay; see [Routes].
+//
+// A request runs at most once. Timeouts, retries, credentials and redirects are up to the caller, through the context and [Client.Do].
 // An [*Error] means that the node has answered. After any other error the request may have run, even after a [*NoAnswerError].
 package nodehttp
 
@@ -25,12 +27,14 @@ type Client struct {
 	Secure bool
 	// BytesMax limits each body that the client reads.
 	BytesMax int
+	// Routes is needed for requests to a [MemberAddress].
+	Routes *Routes
 }
 
 // Request is a request to one node.
 type Request struct {
 	Method string
-	// Address is the node's host:port.
+	// Address is the node's host:port, or its [MemberAddress].
 	Address string
 	// Path is escaped, and may end with a query.
 	Path   string
@@ -47,6 +51,8 @@ type Error struct {
 	// Problem is the node's explanation. Its Code is empty if the body has none, as with a server that is not a node.
 	Problem apitypes.Problem
 	Body    []byte
+	// delivery is the value of apitypes.HeaderDelivery.
+	delivery string
 }
 
 // Error returns the node's explanation, or else the status and the start of the body.
@@ -77,6 +83,13 @@ func (c Client) Scheme() string {
 
 // Open sends a request and returns the response if its status is 200 or 202. The body is not limited, and the caller closes it.
 func (c Client) Open(ctx context.Context, r Request) (*http.Response, error) {
+	if HostPort(r.Address) != r.Address && c.Routes != nil {
+		return c.Routes.open(ctx, c, r)
+	}
+	return c.open(ctx, r)
+}
+
+func (c Client) open(ctx context.Context, r Request) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, r.Method, c.Scheme()+"://"+r.Address+r.Path, bytes.NewReader(r.Body))
 	if err != nil {
 		return nil, err
@@ -97,6 +110,7 @@ func (c Client) Open(ctx context.Context, r Request) (*http.Response, error) {
 		return nil, err
 	}
 	e := &Error{Address: r.Address, StatusCode: response.StatusCode, Status: response.Status, Body: body}
+	e.delivery = response.Header.Get(apitypes.HeaderDelivery)
 	if json.Unmarshal(body, &e.Problem) != nil {
 		e.Problem = apitypes.Problem{}
 	}
@@ -110,6 +124,7 @@ func (c Client) Read(ctx context.Context, r Request) (http.Header, []byte, error
 		return nil, nil, err
 	}
 	defer response.Body.Close()
+	r.Address = HostPort(r.Address)
 	body, err := readBody(r.Address, response.Body, c.BytesMax+1)
 	if err != nil {
 		return nil, nil, err
@@ -152,7 +167,7 @@ func (c Client) JSON(ctx context.Context, r Request, in, out any) error {
 		return err
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("%s: invalid response to %s: %w", r.Address, r.Path, err)
+		return fmt.Errorf("%s: invalid response to %s: %w", HostPort(r.Address), r.Path, err)
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ const (
 const (
 	Known        = "known"
 	Forward      = "forward"
+	Relay        = "relay"
 	ReadyVerbose = "GET /readyz?verbose"
 	LinkCall     = "link call"
 	LinkList     = "link list"
@@ -81,6 +82,7 @@ var table = []Route{
 
 	{Known, Describe, "", "A malformed request, whose error lists the names that exist."},
 	{Forward, Describe, "", "A request for a kind that only other nodes serve; the other node checks it again."},
+	{Relay, Describe, "", "A request to `/v1/nodes/{node ID}/{path}`; that node checks it again. End users cannot send it."},
 	{"GET /", Describe, "", "Lists the node's kinds and paths."},
 	{"GET /v1/access", Describe, "", "Shows the caller's name, roles and permissions."},
 	{"POST /v1/tickets", Describe, "", "Issues a ticket, within the rights of the caller's token, which must have a ticket key."},

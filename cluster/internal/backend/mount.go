@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/clientcert"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
@@ -60,7 +61,7 @@ func (h *Mount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(h.closed, cancel)()
 	r = r.WithContext(ctx)
 	var err error
-	r.TLS, err = verify(h.tls, r.TLS)
+	r.TLS, err = clientcert.Verify(h.tls, r.TLS)
 	if err != nil {
 		refuse(w, http.StatusUnauthorized, apitypes.CodeUnauthenticated, "this cluster needs a valid client certificate")
 		return

@@ -146,6 +146,24 @@ func (d *Directory) NodeAt(address string) *messages.Member {
 	return nil
 }
 
+// Node returns the other node that has an ID, or nil. It need not have joined yet.
+func (d *Directory) Node(nodeID string) *messages.Member {
+	if !d.running() {
+		return nil
+	}
+	for _, m := range d.parts.Gossip.Members() {
+		if m.NodeID == nodeID && !m.Self {
+			return memberOf(m)
+		}
+	}
+	for _, m := range d.Others() {
+		if m.GetNodeId() == nodeID {
+			return m
+		}
+	}
+	return nil
+}
+
 // Known is for gossip.Config.Known.
 func (d *Directory) Known() []gossip.Known {
 	var known []gossip.Known

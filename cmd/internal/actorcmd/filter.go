@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -30,7 +31,7 @@ func checkFilter(ctx context.Context, c *nodeapi.Client, kind, task string) erro
 	others := make([][]apitypes.KindView, len(members.Members))
 	sched.Each(members.Members, func(i int, m apitypes.MemberStatus) {
 		if m.Linked {
-			view, _ := nodeapi.Get[apitypes.KindsView](ctx, c.At(m.APIAddress), "/v1/kinds") // a node without an answer adds none
+			view, _ := nodeapi.Get[apitypes.KindsView](ctx, c.At(nodehttp.AddressOf(&m)), "/v1/kinds") // a node without an answer adds none
 			others[i] = view.Kinds
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -142,7 +143,7 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*apitype
 	for _, m := range status.Members {
 		var other *apitypes.KindsView
 		if m.State == "alive" && m.APIAddress != "" {
-			other = nodeapi.GetFrom[apitypes.KindsView](ctx, nodes, m.APIAddress, "/v1/kinds")
+			other = nodeapi.GetFrom[apitypes.KindsView](ctx, nodes, nodehttp.AddressOf(&m), "/v1/kinds")
 		}
 		if other == nil {
 			continue // each master checks its version too

@@ -185,7 +185,7 @@ func (b *bundle) collectCluster(ctx context.Context, state *nodeapi.Snapshot) {
 		asked.Go(func() {
 			for name, path := range map[string]string{"metrics.txt": "/metrics", "kinds.json": "/v1/kinds"} {
 				ctx, cancel := context.WithTimeout(ctx, b.Doctor.Remote.Timeout)
-				_, text, err := state.Client.Request(ctx, http.MethodGet, m.APIAddress, path, "", nil)
+				_, text, err := state.Client.Request(ctx, http.MethodGet, nodehttp.AddressOf(m), path, "", nil)
 				cancel()
 				b.add(folder+name, text, err)
 			}

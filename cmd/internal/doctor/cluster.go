@@ -314,7 +314,7 @@ func (d *doctor) checkDisks(ctx context.Context) Finding {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, nodeapi.PeerTimeout)
-		_, text, err := d.Client.Request(ctx, http.MethodGet, m.APIAddress, "/metrics", "", nil)
+		_, text, err := d.Client.Request(ctx, http.MethodGet, nodehttp.AddressOf(m), "/metrics", "", nil)
 		cancel()
 		if err != nil {
 			continue

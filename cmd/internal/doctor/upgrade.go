@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // upgradeChecks returns the checks that find out whether the upgrade from a feature level takes more than a rolling restart.
@@ -39,7 +40,7 @@ func (d *doctor) checkBackupJobs(ctx context.Context) Finding {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, nodeapi.PeerTimeout)
-		_, text, err := d.Client.Request(ctx, http.MethodGet, m.APIAddress, "/v1/audit", "", nil)
+		_, text, err := d.Client.Request(ctx, http.MethodGet, nodehttp.AddressOf(m), "/v1/audit", "", nil)
 		cancel()
 		var view apitypes.AuditView
 		if err := cmp.Or(err, json.Unmarshal(text, &view)); err != nil {

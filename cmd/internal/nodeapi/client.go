@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +29,7 @@ type Client struct {
 	Remote Remote
 	http   *http.Client
 	secure bool
+	routes *nodehttp.Routes
 	// lost, if set, gets the error of each request that was sent but not answered.
 	lost func(addr string, err error)
 }
@@ -54,7 +54,7 @@ func (r *Remote) NewClient() (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{Remote: *r, http: access.Client(transport, token), secure: c != nil}, nil
+	return &Client{Remote: *r, http: access.Client(transport, token), secure: c != nil, routes: &nodehttp.Routes{Entries: r.Addrs}}, nil
 }
 
 // At returns a client of one node, which shares the connections of c.
@@ -71,10 +71,10 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 func (c *Client) Scheme() string { return c.nodes().Scheme() }
 
 func (c *Client) nodes() nodehttp.Client {
-	return nodehttp.Client{Do: c.http.Do, Secure: c.secure, BytesMax: BodyMax}
+	return nodehttp.Client{Do: c.http.Do, Secure: c.secure, BytesMax: BodyMax, Routes: c.routes}
 }
 
-// Request sends a request to one node.
+// Request sends a request to one node. For a member, addr comes from [nodehttp.AddressOf].
 func (c *Client) Request(
 	ctx context.Context, method, addr, path string, body string, headers map[string]string,
 ) (http.Header, []byte, error) {
@@ -118,13 +118,13 @@ func (c *Client) First(ctx context.Context, method, path, body string, headers m
 			break
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
-			err = &silentError{addr, time.Since(began).Round(100 * time.Millisecond)}
+			err = &silentError{nodehttp.HostPort(addr), time.Since(began).Round(100 * time.Millisecond)}
 		}
 		errs = append(errs, err)
 	}
 	if err := context.Cause(ctx); err != nil && ctx.Err() != nil {
 		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w",
-			c.Remote.Timeout, strings.Join(c.Remote.Addrs, ", "), err)
+			c.Remote.Timeout, c.Remote.addrsText(), err)
 	}
 	return nil, nil, c.Remote.unreached(errors.Join(errs...))
 }

@@ -72,11 +72,20 @@ func (e *silentError) Error() string {
 	return fmt.Sprintf("%s did not answer within %v", e.addr, e.after)
 }
 
+// addrsText lists the addresses for a message.
+func (r *Remote) addrsText() string {
+	var all []string
+	for _, addr := range r.Addrs {
+		all = append(all, nodehttp.HostPort(addr))
+	}
+	return strings.Join(all, ", ")
+}
+
 // unreached returns the error if no node responded.
 func (r *Remote) unreached(err error) error {
 	if silent, ok := errors.AsType[*silentError](err); ok {
 		return exit.Errorf(exit.Unreachable, "no answer from any node at %s: %w\nallow more time with --timeout, "+
-			"or see what is wrong with 'ringmaster status'", strings.Join(r.Addrs, ", "), silent)
+			"or see what is wrong with 'ringmaster status'", r.addrsText(), silent)
 	}
 	next := "start a cluster with 'ringmaster dev', or choose a node with --addr host:port"
 	if connected(err) {
@@ -85,7 +94,7 @@ func (r *Remote) unreached(err error) error {
 	if advice := r.certificateAdvice(err); advice != "" {
 		next = advice
 	}
-	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", strings.Join(r.Addrs, ", "), NetCause(err), next)
+	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", r.addrsText(), NetCause(err), next)
 }
 
 // secretAdvice explains a failed connection with a cluster secret, or one that met a public certificate.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // PeerTimeout limits the request to each node when all are asked concurrently.
@@ -34,7 +35,7 @@ func (c *Client) NodeViews(ctx context.Context) (*apitypes.Status, map[string]*a
 	addrs := map[string]string{}
 	for _, m := range first.Members {
 		if m.NodeID != first.NodeID && m.State != "left" && m.APIAddress != "" {
-			addrs[m.NodeID] = m.APIAddress
+			addrs[m.NodeID] = nodehttp.AddressOf(&m)
 		}
 	}
 	begin := time.Now()
@@ -62,7 +63,7 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 		asked.Go(func() {
 			if view := c.StatusOf(ctx, addr); view != nil {
 				mu.Lock()
-				views[view.NodeID] = view // a new node may have taken the address
+				views[view.NodeID] = view
 				mu.Unlock()
 			}
 		})
@@ -92,8 +93,10 @@ func GetFrom[V any](ctx context.Context, c *Client, addr, path string) *V {
 // given node. It leaves out the member that is leaving.
 func (c *Client) AddMembers(status *apitypes.Status, leaving string) {
 	for _, m := range status.Members {
-		if m.Name != leaving && m.State == "alive" && m.APIAddress != "" && !slices.Contains(c.Remote.Addrs, m.APIAddress) {
-			c.Remote.Addrs = append(c.Remote.Addrs, m.APIAddress)
+		addr := nodehttp.AddressOf(&m)
+		known := slices.Contains(c.Remote.Addrs, addr) || slices.Contains(c.Remote.Addrs, m.APIAddress)
+		if m.Name != leaving && m.State == "alive" && addr != "" && !known {
+			c.Remote.Addrs = append(c.Remote.Addrs, addr)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (s *Stream) Run(ctx context.Context) error {
 			s.failed++
 		}
 		if s.failed == 1 { // once for each interruption
-			s.Say("%s: %v; resuming at the next node", addr, err)
+			s.Say("%s: %v; resuming at the next node", nodehttp.HostPort(addr), err)
 		}
 		if sched.Sleep(ctx, watchPause) != nil {
 			return nil

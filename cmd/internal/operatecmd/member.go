@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // memberCommand is a command that changes the state of a member.
@@ -209,7 +210,7 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 		return text, !counted, nil
 	}
 	m := &status.Members[at]
-	mc.address = m.APIAddress
+	mc.address = nodehttp.AddressOf(m)
 	if m.Standing == "" {
 		return "", false, fmt.Errorf("%s of %s: %w", mc.decision, member, errReverted)
 	}

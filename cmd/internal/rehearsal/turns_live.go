@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -57,8 +58,8 @@ func (l *liveSample) read(ctx context.Context, remote *nodeapi.Remote, duration 
 	clients := map[string]*nodeapi.Client{}
 	for i := range status.Members {
 		m := &status.Members[i]
-		clients[m.Name] = nodes.At(m.APIAddress)
-		if m.Self && len(remote.Addrs) == 1 && nodes.StatusOf(ctx, m.APIAddress) == nil { // as behind a forwarded port
+		clients[m.Name] = nodes.At(nodehttp.AddressOf(m))
+		if m.Self && len(remote.Addrs) == 1 && nodes.StatusOf(ctx, nodehttp.AddressOf(m)) == nil { // an earlier release does not relay
 			clients[m.Name] = nodes
 		}
 		l.gaps.Unsampled[m.Name] = "it did not answer"

@@ -79,8 +79,8 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	if f.Secure {
 		scheme = "https"
 	}
-	proxy := &httputil.ReverseProxy{
-		Transport: f.Transport, FlushInterval: -1, ErrorLog: slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug),
+	f.stream(w, r, &httputil.ReverseProxy{
+		Transport: f.Transport,
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme = scheme
 			p.Out.URL.Host = ring.MemberByName(f.Engine.Table(), name).GetApiAddress()
@@ -90,12 +90,22 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 			if f.Callers.Policy != nil && p.In.Header.Get("Authorization") == "" {
 				p.Out.Header.Set(access.HeaderIdentity, f.Callers.Of(p.In.Context()).HeaderText())
 			}
-			// This node has checked the origin of the page.
-			for _, h := range []string{apitypes.HeaderOrigin, apitypes.HeaderFetchSite} {
-				p.Out.Header.Del(h)
-			}
 		},
 		ErrorHandler: failed,
+	})
+}
+
+// stream passes a request to a proxy without buffering, until it ends, its caller loses its rights, or the server shuts down.
+func (f *Forwarder) stream(w http.ResponseWriter, r *http.Request, proxy *httputil.ReverseProxy) {
+	proxy.FlushInterval = -1
+	proxy.ErrorLog = slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug)
+	rewrite := proxy.Rewrite
+	proxy.Rewrite = func(p *httputil.ProxyRequest) {
+		rewrite(p)
+		// This node has checked the origin of the page.
+		for _, h := range []string{apitypes.HeaderOrigin, apitypes.HeaderFetchSite} {
+			p.Out.Header.Del(h)
+		}
 	}
 	// The other node cannot see when the certificate of a watching client is revoked.
 	ctx, cancel := context.WithCancelCause(r.Context())

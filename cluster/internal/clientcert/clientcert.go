@@ -1,17 +1,30 @@
-package backend
+// Package clientcert checks the certificates of clients that have made their TLS handshake with another server: one that mounts
+// the node's API, or a node that relays.
+package clientcert
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 )
 
-// verify returns the state that a connection would have on a port with the given configuration,
+type vouchedKey struct{}
+
+// WithVouched marks the context of a request whose certificate another node has vouched for.
+func WithVouched(ctx context.Context) context.Context {
+	return context.WithValue(ctx, vouchedKey{}, true)
+}
+
+// IsVouched reports whether the context has the mark of [WithVouched].
+func IsVouched(ctx context.Context) bool { return ctx.Value(vouchedKey{}) != nil }
+
+// Verify returns the state that a connection would have on a port with the given configuration,
 // or an error if that port would reject it. seen is the state on the other server, or nil.
 //
 // The API takes names and roles from any verified certificate, and the other server may trust CAs
 // that the node does not. Such a certificate counts as none, so that its client can use a token.
-func verify(port *tls.Config, seen *tls.ConnectionState) (*tls.ConnectionState, error) {
+func Verify(port *tls.Config, seen *tls.ConnectionState) (*tls.ConnectionState, error) {
 	var state tls.ConnectionState
 	if seen != nil {
 		state = *seen
