@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/lineage"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -21,7 +22,7 @@ import (
 // listen opens a port of the node.
 func listen(p port) (net.Listener, error) {
 	opened, err := sched.Listen(p.address)
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if machine.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("%s (%s) %s: address in use by another process; stop it, or choose another address with %s: %w",
 			p.field, p.flag, p.address, p.flag, err)
 	}

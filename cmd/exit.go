@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // Exit codes. After a second signal, the code is 128 plus the signal number.
@@ -100,8 +101,6 @@ var knownErrorIDs = []struct {
 	{gossip.ErrKeyMismatch, apitypes.ErrorIDGossipKey},
 	{gossip.ErrOtherCluster, apitypes.ErrorIDOtherCluster},
 	{gossip.ErrListen, apitypes.ErrorIDAddressInUse},
-	{syscall.EADDRINUSE, apitypes.ErrorIDAddressInUse},
-	{syscall.EADDRNOTAVAIL, apitypes.ErrorIDAddressInUse},
 	{gossip.ErrConfig, apitypes.ErrorIDConfig},
 	{cluster.ErrConfig, apitypes.ErrorIDConfig},
 }
@@ -133,6 +132,9 @@ func errorIDOf(err error, code int) string {
 	}
 	if cli.IsExplainedBackupError(err) {
 		return apitypes.ErrorIDOther // the entries for its exit code are about nodes
+	}
+	if machine.Is(err, syscall.EADDRINUSE) || machine.Is(err, syscall.EADDRNOTAVAIL) {
+		return apitypes.ErrorIDAddressInUse
 	}
 	for _, known := range knownErrorIDs {
 		if errors.Is(err, known.err) {

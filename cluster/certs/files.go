@@ -276,7 +276,7 @@ func (p *Pair) Write(dir, owner string) error {
 	if err := WriteFile(certFile, p.Certificate); err != nil {
 		return err
 	}
-	return os.Rename(keyFile+newSuffix, keyFile)
+	return files.Rename(keyFile+newSuffix, keyFile)
 }
 
 // WriteFile replaces a file atomically. It keeps its owner and mode; only the owner of the

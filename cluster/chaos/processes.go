@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
@@ -334,7 +335,7 @@ func (p *process) signal(s syscall.Signal) (bool, error) {
 	if !p.running() {
 		return false, nil
 	}
-	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := sendSignal(p.cmd.Process, s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return true, fmt.Errorf("send %v to %s: %w", s, p.name, err)
 	}
 	return true, nil
@@ -420,7 +421,7 @@ func (p *Processes) SetBack(node string) error {
 	if err := p.Wipe(node); err != nil {
 		return err
 	}
-	return os.Rename(filepath.Join(n.dir, "saved"), filepath.Join(n.dir, "data"))
+	return files.Rename(filepath.Join(n.dir, "saved"), filepath.Join(n.dir, "data"))
 }
 
 // Grow implements Control.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -58,7 +59,7 @@ func (p *Processes) moveAside(earlier string) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		err = os.Rename(dir, filepath.Join(kept, nodeName(i)))
+		err = files.Rename(dir, filepath.Join(kept, nodeName(i)))
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -338,7 +339,7 @@ func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Dur
 func (r *run) noteUndisturbed(name string, err error) {
 	switch {
 	case err == nil:
-	case r.control != nil && errors.Is(err, syscall.ECONNREFUSED):
+	case r.control != nil && machine.Is(err, syscall.ECONNREFUSED):
 		// The run stops and starts this node, and its faults end with its process.
 	case errors.Is(err, context.DeadlineExceeded):
 		r.tell("note", name+" is paused or slow, and has not confirmed the change of its faults")

@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"os"
 	"os/exec"
 	"syscall"
 )
@@ -11,3 +12,5 @@ const signalPause, signalResume = syscall.SIGSTOP, syscall.SIGCONT
 
 // ownGroup protects a process from Ctrl-C in a terminal: the run stops its nodes itself.
 func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
+
+func sendSignal(p *os.Process, s syscall.Signal) error { return p.Signal(s) }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,7 +84,7 @@ func notGossip(address string, err error) error {
 	switch {
 	case errors.Is(err, errHTTP):
 		return errClientPort
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), machine.Is(err, syscall.ECONNRESET):
 		return errClosed
 	}
 	return fmt.Errorf("gossip hello to %s: %w", address, err)

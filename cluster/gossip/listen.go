@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -62,7 +64,8 @@ func listen(bind string, logger *log.Logger) (sockets, error) {
 		}
 	}
 	// memberlist returns the cause as text only.
-	if strings.Contains(err.Error(), "address already in use") {
+	isCause := func(e syscall.Errno) bool { return strings.Contains(err.Error(), e.Error()) }
+	if slices.ContainsFunc(machine.Errnos(syscall.EADDRINUSE), isCause) {
 		return nil, fmt.Errorf("%w on %s: another process uses this address (TCP or UDP); "+
 			"stop it or choose another one with --gossip-listen: %w", ErrListen, bind, syscall.EADDRINUSE)
 	}

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"slices"
 	"syscall"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // checkLogs replaces damaged files that only the next start reads, while their content is still in memory or, for a deleted
@@ -69,7 +71,7 @@ func (c *check) hasLostRecords(name string, log uint32, synced uint64) bool {
 	e := c.engine
 	f, err := e.failure.fs.Open(e.failure.fs.PathJoin(e.cfg.Dir, name))
 	if err != nil {
-		return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO)
+		return errors.Is(err, fs.ErrNotExist) || machine.Is(err, syscall.EIO)
 	}
 	defer f.Close()
 	scan, err := scanRecords(io.NewSectionReader(f, 0, int64(synced)), log)

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // parityHost implements parity.Host.
@@ -83,7 +84,7 @@ func (t *tableRepair) check(name string, needed bool, pace func(bytes int) error
 		return t.damage.recordTable(name, false)
 	case !errors.Is(err, damage):
 		return err
-	case !pebble.IsCorruptionError(err) && !torn(err) && !errors.Is(err, syscall.EIO) && !errors.Is(err, fs.ErrNotExist):
+	case !pebble.IsCorruptionError(err) && !torn(err) && !machine.Is(err, syscall.EIO) && !errors.Is(err, fs.ErrNotExist):
 		// Such as too many open files, which says nothing about the table.
 		t.failure.log.Warn("cannot check a file", "file", path, "error", err)
 		return nil

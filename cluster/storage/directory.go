@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // directoryMode: a node's data is for its own user only.
@@ -44,7 +45,7 @@ func prepare(fsys FS, dir string) error {
 		}
 		return nil
 	}
-	if errors.Is(err, syscall.ENOTDIR) || (err == nil && !info.IsDir()) {
+	if machine.Is(err, syscall.ENOTDIR) || (err == nil && !info.IsDir()) {
 		return &Error{Kind: NotOurs, Dir: dir, What: "the path is not a directory", Next: nextEmpty}
 	}
 	if err != nil {
@@ -78,7 +79,7 @@ func create(fsys FS, dir string) error {
 }
 
 func explainLock(fsys FS, dir string, err error) error {
-	inUse := errors.Is(err, syscall.EAGAIN) || strings.Contains(err.Error(), "lock held")
+	inUse := machine.Is(err, syscall.EAGAIN) || strings.Contains(err.Error(), "lock held")
 	if inUse {
 		return &Error{
 			Kind: InUse, Dir: dir, What: "another process uses it", Err: err,

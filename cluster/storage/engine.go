@@ -13,7 +13,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 	"github.com/ringmaster/ringmaster/internal/machine"
@@ -98,7 +97,7 @@ func newEngine(cfg Config, readOnly bool) *Engine {
 	e.gaps.bytesMax = cfg.CacheBytes / gapsShare
 	fs := cfg.FS
 	if fs == nil {
-		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)
+		fs, e.watch = watchedFS(systemFS(), e.failure.slow)
 	}
 	fs = &retryingFS{FS: fs, failure: &e.failure}
 	e.failure.fs = fs

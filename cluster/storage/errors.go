@@ -86,7 +86,7 @@ func explain(fsys FS, dir, what string, err error) *Error {
 	switch {
 	case errors.Is(err, valuelog.ErrInvariant):
 		e.Next = nextReport
-	case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT):
+	case machine.Is(err, syscall.ENOSPC) || machine.Is(err, syscall.EDQUOT):
 		e.Kind = DiskFull
 		e.What = fmt.Sprintf("the disk is full (%s): %s", freeSpace(fsys, dir), what)
 		e.Next = "free space on that file system, then restart the node; no acknowledged write is lost"
@@ -96,7 +96,7 @@ func explain(fsys FS, dir, what string, err error) *Error {
 		e.Kind = Corrupt
 		e.What = "the store is corrupt: " + what
 		e.Next = nextReplace
-	case errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS):
+	case errors.Is(err, fs.ErrPermission) || machine.Is(err, syscall.EROFS):
 		e.Kind = Unreadable
 		e.Next = nextAccess
 	case strings.Contains(err.Error(), "format major version"):

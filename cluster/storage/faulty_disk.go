@@ -28,7 +28,7 @@ type FaultyDisk struct {
 
 // NewFaultyDisk returns the machine's file system, without faults.
 func NewFaultyDisk() *FaultyDisk {
-	a := &FaultyDisk{FS: vfs.Default}
+	a := &FaultyDisk{FS: systemFS()}
 	a.Set(DiskFaults{})
 	return a
 }

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // fileRepair looks after the files without which a store does not open: the lock, the markers, Pebble's options, and at
@@ -70,7 +72,7 @@ func (r *fileRepair) removeDamagedOptions(opts *pebble.Options) {
 		}
 		path := fsys.PathJoin(r.failure.dir, name)
 		text, err := readFile(fsys, path)
-		damaged := errors.Is(err, syscall.EIO) || (err == nil && opts.CheckCompatibility(r.failure.dir, string(text)) != nil)
+		damaged := machine.Is(err, syscall.EIO) || (err == nil && opts.CheckCompatibility(r.failure.dir, string(text)) != nil)
 		if damaged && fsys.Remove(path) == nil {
 			_ = syncDir(opts.FS, r.failure.dir) // the breaker records a failure
 			r.damage.noteRepair(name, "the program")

@@ -9,6 +9,7 @@ import (
 	"net"
 	"syscall"
 
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -106,7 +107,7 @@ func (t *Transport) plainOrTLS(conn net.Conn, dialed bool) (net.Conn, error) {
 // connections that just ended.
 func asCertificateRefusal(err error) error {
 	var timeout net.Error
-	gone := errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET) ||
+	gone := errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || machine.Is(err, syscall.ECONNRESET) ||
 		(errors.As(err, &timeout) && timeout.Timeout())
 	if gone {
 		return err

@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -86,7 +86,7 @@ func Start(config Config) (*Transport, error) {
 }
 
 func listenError(address string, err error) error {
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if machine.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("listen for other nodes on %s: another process uses this address; "+
 			"stop it or choose another one with --peer-listen: %w", address, err)
 	}

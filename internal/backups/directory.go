@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
 // Only the owner can read the files of a backup: they have the state of every actor.
@@ -95,14 +97,14 @@ func (d *directory) publish(names []string, at time.Time) error {
 		if err := checkFree(d.path); err != nil {
 			return err
 		}
-		if err := os.Rename(from, d.path); err != nil {
+		if err := files.Rename(from, d.path); err != nil {
 			return fmt.Errorf("rename the backup: %w", err)
 		}
 	}
 	if err := d.abort(); err != nil {
 		return fmt.Errorf("remove the temporary files: %w", err)
 	}
-	return syncDirectory(filepath.Dir(d.path))
+	return files.SyncDir(filepath.Dir(d.path))
 }
 
 // checkHas makes the names of the files durable, and fails if someone has begun to delete them.
@@ -112,18 +114,7 @@ func (d *directory) checkHas(names []string) error {
 			return err
 		}
 	}
-	return syncDirectory(d.partial)
-}
-
-func syncDirectory(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("sync the directory: %w", err)
-	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("sync the directory %s: %w", path, err)
-	}
-	return nil
+	return files.SyncDir(d.partial)
 }
 
 // pack creates a tar file of the files.

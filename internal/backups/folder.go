@@ -14,7 +14,9 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
 
@@ -65,7 +67,7 @@ func (f *Folder) Put(ctx context.Context, key string, content []byte) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s does not exist; check that all nodes have mounted the same directory", filepath.Dir(dir))
 	case err == nil:
-		if err := syncDirectory(filepath.Dir(dir)); err != nil {
+		if err := files.SyncDir(filepath.Dir(dir)); err != nil {
 			return err
 		}
 	case !errors.Is(err, fs.ErrExist):
@@ -80,10 +82,10 @@ func (f *Folder) Put(ctx context.Context, key string, content []byte) error {
 	if err := errors.Join(err, out.commit()); err != nil {
 		return err
 	}
-	if err := os.Rename(out.file.Name(), name); err != nil {
+	if err := files.Rename(out.file.Name(), name); err != nil {
 		return err
 	}
-	return syncDirectory(dir)
+	return files.SyncDir(dir)
 }
 
 // List returns the files directly in a folder, and the keys of its folders, both sorted. "" is the top.
@@ -93,7 +95,7 @@ func (f *Folder) List(ctx context.Context, folder string) (files []Object, folde
 		return f.listStore(ctx, folder)
 	}
 	entries, err := os.ReadDir(f.path(folder))
-	if errors.Is(err, syscall.ENOTDIR) {
+	if machine.Is(err, syscall.ENOTDIR) {
 		return nil, nil, nil
 	} else if err != nil {
 		return nil, nil, ignoreMissing(err)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringmaster/ringmaster/internal/listing"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
 
@@ -137,7 +138,7 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 // concernsOneBackup reports whether a failed read leaves the other backups of a location usable. An outage does not: a
 // list without the backups that it hides would make an older one the newest.
 func concernsOneBackup(err error) bool {
-	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) ||
+	return errors.Is(err, fs.ErrPermission) || machine.Is(err, syscall.EIO) ||
 		s3.HasCause(err, s3.Cold) || s3.HasCause(err, s3.Denied) || s3.HasCause(err, s3.Rejected)
 }
 

@@ -10,8 +10,20 @@ import (
 	"runtime"
 )
 
-// Lock does nothing: this system cannot lock a directory.
-func Lock(string) (unlock func()) { return func() {} }
+// Lock waits until no other caller, in any process, reads and replaces a file. Windows cannot lock a directory, so
+// the lock is a file beside it. Other systems get no lock, because a killed process would keep it forever.
+func Lock(name string) (unlock func()) {
+	for ; runtime.GOOS == "windows"; pause() {
+		unlock, err := TryLock(name + ".lock")
+		if err == nil {
+			return unlock
+		}
+		if !errors.Is(err, ErrLocked) {
+			break // the access to the file reports the cause
+		}
+	}
+	return func() {}
+}
 
 // TryLock creates a file, which is the lock until unlock is called. If another caller has the lock,
 // the error is [ErrLocked]. Only Windows releases the lock of a process that was killed.

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 )
 
 // Replace writes a file atomically: after a crash, the file has either the old or the new
@@ -47,10 +46,10 @@ func ReplaceLike(name, like string, content []byte, mode fs.FileMode) (err error
 	if err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), name); err != nil {
+	if err := Rename(f.Name(), name); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return SyncDir(dir)
 }
 
 // Create writes a file of any size atomically, for its owner only. The name appears once write has
@@ -74,10 +73,10 @@ func Create(name string, write func(io.Writer) error) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), name); err != nil {
+	if err := Rename(f.Name(), name); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return SyncDir(dir)
 }
 
 // makeDir creates a directory and its parents, for the owner of the nearest existing parent.
@@ -106,22 +105,10 @@ func inheritOwner(f *os.File) {
 	}
 }
 
-// syncDir makes a rename survive a power failure. Windows has no such call for directories.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
-
 // MakeDir creates a directory as [Replace] does, and makes its name survive a power failure.
 func MakeDir(dir string) error {
 	if err := makeDir(dir); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(filepath.Clean(dir)))
+	return SyncDir(filepath.Dir(filepath.Clean(dir)))
 }

@@ -4,7 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"testing"
+	"time"
 )
 
 func TestReplace(t *testing.T) {
@@ -32,5 +34,41 @@ func TestReplace(t *testing.T) {
 	}
 	if all, err := os.ReadDir(filepath.Dir(dir)); err != nil || len(all) != 1 {
 		t.Errorf("after a failure the directory has %v, %v", all, err)
+	}
+}
+
+// On Windows, a rename fails while a reader has the old file open.
+func TestReplaceWhileOthersRead(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "access.yaml")
+	if err := Replace(name, []byte("old"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	reader, err := os.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	defer time.AfterFunc(100*time.Millisecond, func() { reader.Close() }).Stop()
+	if err := Replace(name, []byte("new"), 0o600); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLockLosesNoEdit(t *testing.T) {
+	const editors = 8
+	name := filepath.Join(t.TempDir(), "access.yaml")
+	var all sync.WaitGroup
+	for range editors {
+		all.Go(func() {
+			defer Lock(name)()
+			content, _ := os.ReadFile(name) // the first editor finds none
+			if err := Replace(name, append(content, 'x'), 0o600); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if content, err := os.ReadFile(name); len(content) != editors {
+		t.Errorf("the file has %d of %d edits: %v", len(content), editors, err)
 	}
 }

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -46,7 +45,7 @@ func DescriptorOf(conn syscall.RawConn) (number int) {
 
 // OutOfDescriptors reports whether an error means that the process or the machine can open no more files.
 func OutOfDescriptors(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+	return Is(err, syscall.EMFILE) || Is(err, syscall.ENFILE)
 }
 
 // DescriptorPause is the time between two attempts to get a descriptor.

@@ -48,13 +48,6 @@ func Created(path string) (time.Time, error) {
 	return time.Unix(s.Btime.Sec, int64(s.Btime.Nsec)), nil
 }
 
-// OpenFilesMax returns how many files and connections this process may open.
-func OpenFilesMax() (uint64, error) {
-	var limit syscall.Rlimit
-	err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit)
-	return limit.Cur, err
-}
-
 // ClockSynced reports whether a time service keeps the system clock correct.
 func ClockSynced() (bool, error) {
 	const unsynced = 0x40 // STA_UNSYNC

@@ -13,14 +13,8 @@ func FileSystemOf(string) (FileSystem, error) { return FileSystem{}, ErrUnsuppor
 // Created returns when a file was created.
 func Created(string) (time.Time, error) { return time.Time{}, ErrUnsupported }
 
-// OpenFilesMax returns how many files and connections this process may open.
-func OpenFilesMax() (uint64, error) { return 0, ErrUnsupported }
-
 // ThreadsMax returns a number that no process reaches: only Linux shows the limit.
 func ThreadsMax() int { return math.MaxInt32 }
-
-// MemoryLimits returns the machine's memory, and the limit of this process's control group.
-func MemoryLimits() (total, limit uint64, err error) { return 0, 0, ErrUnsupported }
 
 // CountMemoryKills returns zeros: only Linux has the counts.
 func CountMemoryKills() MemoryKills { return MemoryKills{} }

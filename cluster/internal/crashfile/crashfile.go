@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -141,7 +142,7 @@ func (f *Files) replace(name string, data []byte) error {
 	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
 		return err
 	}
-	return os.Rename(path+".new", path)
+	return files.Rename(path+".new", path)
 }
 
 // Close notes that the node has stopped. It accepts nil.

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // dialAll connects to addresses concurrently, closes the connections, and returns the errors.
@@ -43,7 +44,7 @@ func plainDial(err error) error {
 	switch op, _ := errors.AsType[*net.OpError](err); {
 	case err == nil:
 		return nil
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case machine.Is(err, syscall.ECONNREFUSED):
 		return errors.New("connection refused, nothing listens there")
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Errorf("no answer within %v", nodeapi.PeerTimeout)

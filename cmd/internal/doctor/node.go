@@ -79,7 +79,7 @@ func (d *doctor) checkPort(ctx context.Context, flag, address string, udp bool) 
 	switch {
 	case err == nil:
 		return passed("%s is free", address)
-	case !errors.Is(err, syscall.EADDRINUSE):
+	case !machine.Is(err, syscall.EADDRINUSE):
 		return failure("choose an address of this machine with "+flag, "%s: %v", address, nodeapi.NetCause(err))
 	}
 	_, portText, _ := net.SplitHostPort(address)

@@ -209,7 +209,7 @@ func (j *Journal) publish() error {
 	}
 	j.badFile.Close()
 	j.badFile, j.State.BadBytes = nil, 0
-	return os.Rename(j.badPath(), filepath.Join(filepath.Dir(j.Path), j.State.BadFile))
+	return files.Rename(j.badPath(), filepath.Join(filepath.Dir(j.Path), j.State.BadFile))
 }
 
 // compact replaces the file with a snapshot.

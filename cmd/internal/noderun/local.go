@@ -2,7 +2,6 @@ package noderun
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/logqueue"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // StartLocal starts a cluster that owns this process, on the ports from cfg.Listen or the next
@@ -35,7 +35,7 @@ func StartLocal(ctx context.Context, t *term.Terminal, nodes int, cfg cluster.Co
 	var taken error
 	for port := first; port < first+blocksMax*blockStep && port+nodes*portStep <= 65535; port += blockStep {
 		err := blockIsFree(ctx, host, port, nodes)
-		if err != nil && !errors.Is(err, syscall.EADDRINUSE) {
+		if err != nil && !machine.Is(err, syscall.EADDRINUSE) {
 			return nil, exit.Errorf(exit.Usage, "--listen %s: %w", listen, err)
 		}
 		if err == nil {
@@ -45,7 +45,7 @@ func StartLocal(ctx context.Context, t *term.Terminal, nodes int, cfg cluster.Co
 			if err == nil && port != first {
 				t.Say("%v; using the ports from %d", taken, port)
 			}
-			if !errors.Is(err, syscall.EADDRINUSE) {
+			if !machine.Is(err, syscall.EADDRINUSE) {
 				return local, startError(ctx, err)
 			}
 		}

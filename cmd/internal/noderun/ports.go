@@ -3,7 +3,6 @@ package noderun
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
@@ -74,7 +74,7 @@ func (s *Settings) listenOn(host string) {
 func (s *Settings) suggestPort(ctx context.Context, err error) error {
 	// With the same --port, the start fails earlier, on the data directory.
 	sameDirectory := s.Given("port") && !s.Given("data-dir") && !isFree(ctx, s.Listen)
-	if !errors.Is(err, syscall.EADDRINUSE) && !sameDirectory {
+	if !machine.Is(err, syscall.EADDRINUSE) && !sameDirectory {
 		return err
 	}
 	free, none := freeAddress(ctx, s.Listen)
@@ -101,7 +101,7 @@ func blockIsFree(ctx context.Context, host string, port, nodes int) error {
 		for j := range 3 {
 			at := port + i*portStep + j
 			l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(at)))
-			if errors.Is(err, syscall.EADDRINUSE) {
+			if machine.Is(err, syscall.EADDRINUSE) {
 				return portTakenError{at}
 			}
 			if err != nil {
@@ -141,7 +141,7 @@ func freeAddress(ctx context.Context, other string) (string, error) {
 		switch err := blockIsFree(ctx, host, port, 1); {
 		case err == nil:
 			return net.JoinHostPort(host, strconv.Itoa(port)), nil
-		case !errors.Is(err, syscall.EADDRINUSE):
+		case !machine.Is(err, syscall.EADDRINUSE):
 			return "", err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
@@ -258,7 +259,7 @@ func startError(ctx context.Context, err error) error {
 		return nil
 	case ctx.Err() != nil:
 		return exit.Errorf(exit.Failed, "stopped during startup: %w", context.Cause(ctx))
-	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, gossip.ErrListen),
+	case machine.Is(err, syscall.EADDRINUSE), machine.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, gossip.ErrListen),
 		errors.Is(err, cluster.ErrConfig), errors.Is(err, gossip.ErrConfig):
 		return exit.With(exit.Usage, err)
 	}

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
 // Before 'go build' compiles anything, it loads and hashes all 900 packages of a program, which takes a third of a
@@ -73,7 +75,7 @@ func (b *builder) relink(ctx context.Context, s *buildSettings, now snapshot, ex
 		return err
 	}
 	b.linked = config
-	return os.Rename(output, executable)
+	return files.Rename(output, executable)
 }
 
 // recompile returns nil if the changes need 'go list'.
@@ -152,7 +154,7 @@ func (b *builder) compile(ctx context.Context, s *buildSettings, p *goPackage, i
 		return err
 	}
 	p.Export = filepath.Join(b.work, fmt.Sprintf("%x.a", sha256.Sum256(archive)))
-	return os.Rename(output, p.Export)
+	return files.Rename(output, p.Export)
 }
 
 func (b *builder) removeOldArchives() {

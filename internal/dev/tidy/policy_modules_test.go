@@ -151,7 +151,7 @@ var dependencies = []dependency{
 		"golang.org/x/sys",
 		[]string{"internal/machine"},
 		nil,
-		"statx, which tells when a directory was created; Pebble links it already",
+		"system calls and error numbers that package syscall lacks; Pebble links it already",
 	},
 	{
 		"golang.org/x/text",

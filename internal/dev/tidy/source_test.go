@@ -161,6 +161,21 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nvar _ = errtext.Panicked.In(p.GetReason())"},
 	},
 	{
+		"system", systemProblems,
+		snippet{path: "x.go", text: "package x\nimport (\"errors\"; \"syscall\")\nvar _ = errors.Is(err, syscall.ENOSPC)"},
+		snippet{path: "x_linux.go", text: "package x\nimport (\"errors\"; \"syscall\")\nvar _ = errors.Is(err, syscall.ENOSPC)"},
+	},
+	{
+		"system", systemProblems,
+		snippet{path: "x.go", text: "package x\nimport \"os\"\nvar _ = os.Rename(a, b)"},
+		snippet{path: "x_test.go", text: "package x\nimport \"os\"\nvar _ = os.Rename(a, b)"},
+	},
+	{
+		"system", systemProblems,
+		snippet{path: "x.go", text: "package x\nimport \"os\"\nfunc f() { d, _ := os.Open(dir); d.Sync() }"},
+		snippet{path: "x.go", text: "package x\nimport \"os\"\nfunc f() { d, _ := os.Create(name); d.Sync() }"},
+	},
+	{
 		"precedence", precedenceProblems,
 		snippet{path: "x_test.go", text: "package x\nvar _ = a || b && c"},
 		snippet{path: "x.go", text: "package x\nvar _ = a || (b && c)"},

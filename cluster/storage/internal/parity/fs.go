@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // Suffix is appended to the name of a table to name its parity file.
@@ -266,7 +268,7 @@ func (r *reader) ReadAt(b []byte, offset int64) (int, error) {
 	if r.fs.repairs.Load() != repairs { // perhaps by another reader
 		n, err = r.File.ReadAt(b, offset)
 	}
-	if errors.Is(err, syscall.EIO) && r.fs.enabled() {
+	if machine.Is(err, syscall.EIO) && r.fs.enabled() {
 		err = fmt.Errorf("%w: %w", err, pebble.ErrCorruption)
 	}
 	return n, err
