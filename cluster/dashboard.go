@@ -20,7 +20,8 @@ func (p *parts) openActivity() {
 	p.turns = turnwatch.New(p.cfg.Behaviors)
 	p.turns.Clock = func() int64 { return int64(time.Since(p.started)) }
 	p.activity = activity.Open(activity.Config{
-		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release, Checksum: machine.Checksum(),
+		Dir: p.cfg.Dir, Node: p.self.GetName(), Release: p.cfg.Release,
+		Checksum: machine.Checksum(), Source: machine.Release(), Platform: machine.Platform,
 		Calls: p.callStats, Turns: p.turnStats, Logger: p.logger,
 	}, p.started)
 }

@@ -43,7 +43,7 @@ type versionView struct {
 }
 
 func newVersionView() versionView {
-	v := versionView{Version: version, Commit: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	v := versionView{Version: version, Commit: commit, Go: runtime.Version(), Platform: machine.Platform}
 	v.Release = machine.Release()
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

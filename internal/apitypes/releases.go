@@ -36,11 +36,18 @@ type ReleaseView struct {
 
 // BuildPeriod is a time in which any node ran an executable.
 type BuildPeriod struct {
-	// Checksum is Deploy.Checksum.
+	// These are the fields of Deploy.
 	Checksum string    `json:"checksum"`
+	Source   string    `json:"source,omitempty"`
+	Platform string    `json:"platform,omitempty"`
 	Started  time.Time `json:"started"`
 	// Ended is zero while a node runs it.
 	Ended time.Time `json:"ended,omitzero"`
+}
+
+// SameCode reports whether two periods had one executable, or builds of one source for different platforms.
+func (p BuildPeriod) SameCode(other BuildPeriod) bool {
+	return p.Checksum == other.Checksum || (p.Source != "" && p.Source == other.Source && p.Platform != other.Platform)
 }
 
 // MethodComparison has the turns of a method in two releases.
@@ -88,4 +95,7 @@ type Deploy struct {
 	Release string    `json:"release"`
 	// Checksum identifies the executable. Older programs don't record it.
 	Checksum string `json:"checksum,omitempty"`
+	// Source is the name that the release has without --release, and Platform is like "linux/arm64". Older programs record neither.
+	Source   string `json:"source,omitempty"`
+	Platform string `json:"platform,omitempty"`
 }

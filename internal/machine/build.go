@@ -3,10 +3,12 @@ package machine
 import (
 	"cmp"
 	"encoding/hex"
+	"fmt"
 	"hash/crc32"
 	"io"
 	"os"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -65,13 +67,16 @@ var Release = sync.OnceValue(func() string {
 	return releaseOf(info, Checksum)
 })
 
-// releaseOf returns a program's tag or commit. A checksum tells builds apart if that does not determine the code.
+// releaseOf returns a program's tag or commit. A suffix tells builds apart if that does not determine the code.
+// The executable's checksum is the last resort, because it differs between platforms.
 func releaseOf(info *debug.BuildInfo, checksum func() string) string {
 	commit, changed := strings.CutSuffix(SourceCommit(info, info.Main.Path), "+changes")
 	tag := info.Main.Version
 	suffix := ""
-	if changed || hasOtherInputs(info) {
+	if changed || slices.ContainsFunc(info.Deps, isLocal) {
 		suffix = "+" + checksum()
+	} else if settings := codeSettings(info); settings != "" {
+		suffix = fmt.Sprintf("+%08x", crc32.ChecksumIEEE([]byte(info.Path+settings)))
 	}
 	switch {
 	case commit == "" || len(commit+suffix) > ReleaseBytesMax:
@@ -82,27 +87,35 @@ func releaseOf(info *debug.BuildInfo, checksum func() string) string {
 	return commit + suffix
 }
 
-// hasOtherInputs reports whether a build has used build tags, variables from the linker, or modules in local directories.
-func hasOtherInputs(info *debug.BuildInfo) bool {
-	changesCode := func(s debug.BuildSetting) bool {
-		return s.Key == "-tags" || (s.Key == "-ldflags" && strings.Contains(s.Value, "-X"))
+// codeSettings returns a build's tags and its variables from the linker, which change the code. They are the same on all platforms.
+func codeSettings(info *debug.BuildInfo) (text string) {
+	for _, s := range info.Settings {
+		if s.Key == "-tags" || (s.Key == "-ldflags" && strings.Contains(s.Value, "-X")) {
+			text += "\n" + s.Key + "=" + s.Value
+		}
 	}
-	isLocal := func(m *debug.Module) bool {
-		version := cmp.Or(m.Replace, m).Version
-		return version == "" || version == "(devel)"
-	}
-	return slices.ContainsFunc(info.Settings, changesCode) || slices.ContainsFunc(info.Deps, isLocal)
+	return text
 }
+
+// isLocal reports whether a module comes from a directory, whose content no commit or version determines.
+func isLocal(m *debug.Module) bool {
+	version := cmp.Or(m.Replace, m).Version
+	return version == "" || version == "(devel)"
+}
+
+// Platform is this program's operating system and architecture.
+const Platform = runtime.GOOS + "/" + runtime.GOARCH
 
 // Checksum identifies this program's executable.
 var Checksum = sync.OnceValue(executableChecksum)
 
 func executableChecksum() string {
-	file, err := os.Open("/proc/self/exe") // its path may have the next build already
-	if err != nil {
-		name, _ := os.Executable() // Open reports an empty name
-		file, err = os.Open(name)
+	const running = "/proc/self/exe" // the executable's path may have the next build already
+	name, _ := os.Executable()       // Open reports an empty name
+	if _, err := os.Stat(running); err == nil && runtime.GOOS == "linux" {
+		name = running
 	}
+	file, err := os.Open(name)
 	if err != nil {
 		return "unknown"
 	}

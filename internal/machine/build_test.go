@@ -68,13 +68,11 @@ func TestReleaseNames(t *testing.T) {
 	}
 }
 
-func TestBuildsOfOneCommitHaveDifferentNames(t *testing.T) {
+func TestBuildsWithLocalModulesHaveTheirChecksum(t *testing.T) {
 	for _, test := range []struct {
 		info debug.BuildInfo
 		want string
 	}{
-		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-tags", Value: "beta"}}}, "v1.4.0+sum"},
-		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-ldflags", Value: "-s -X main.fee=2"}}}, "v1.4.0+sum"},
 		{debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-ldflags", Value: "-s -w"}}}, "v1.4.0"},
 		{debug.BuildInfo{Deps: []*debug.Module{{Version: "v1.0.0", Replace: &debug.Module{Path: "../fees"}}}}, "v1.4.0+sum"},
 		{debug.BuildInfo{Deps: []*debug.Module{{Version: "(devel)"}}}, "v1.4.0+sum"},
@@ -84,5 +82,32 @@ func TestBuildsOfOneCommitHaveDifferentNames(t *testing.T) {
 		if got := releaseOf(&test.info, func() string { return "sum" }); got != test.want {
 			t.Errorf("%v: got %q, want %q", &test.info, got, test.want)
 		}
+	}
+}
+
+func TestSettingsOfABuildNameItOnAllPlatforms(t *testing.T) {
+	names := map[string]bool{}
+	for _, test := range []struct{ program, tags, ldflags string }{
+		{"shop", "", ""},
+		{"shop", "pebblegozstd", ""},
+		{"shop/worker", "pebblegozstd", ""},
+		{"shop", "beta", ""},
+		{"shop", "beta", "-X main.fee=2"},
+		{"shop", "", "-X main.fee=2"},
+		{"shop", "", "-X main.fee=3"},
+	} {
+		nameOn := func(arch string) string {
+			info := &debug.BuildInfo{Path: test.program, Main: debug.Module{Path: "shop", Version: "v1.4.0"}}
+			info.Settings = []debug.BuildSetting{{Key: "GOARCH", Value: arch}, {Key: "-ldflags", Value: test.ldflags}}
+			if test.tags != "" {
+				info.Settings = append(info.Settings, debug.BuildSetting{Key: "-tags", Value: test.tags})
+			}
+			return releaseOf(info, func() string { return "sum-" + arch })
+		}
+		name := nameOn("amd64")
+		if other := nameOn("arm64"); other != name || names[name] {
+			t.Errorf("%+v is %s on amd64, and %s on arm64; the other builds are %v", test, name, other, names)
+		}
+		names[name] = true
 	}
 }

@@ -35,6 +35,8 @@ type Config struct {
 	Node, Release string
 	// Checksum identifies the executable.
 	Checksum string
+	// Source and Platform are the fields of [apitypes.Deploy].
+	Source, Platform string
 	// Calls and Turns return the counts since the node started.
 	Calls, Turns func() []apitypes.CallStats
 	Logger       *slog.Logger
@@ -106,7 +108,10 @@ func Open(cfg Config, now time.Time) *Recorder {
 	}
 	deploys := r.record.Deploys
 	if len(deploys) == 0 || deploys[len(deploys)-1].Release != cfg.Release || deploys[len(deploys)-1].Checksum != cfg.Checksum {
-		deploys = append(deploys, apitypes.Deploy{Time: now.UTC().Truncate(time.Millisecond), Release: cfg.Release, Checksum: cfg.Checksum})
+		deploys = append(deploys, apitypes.Deploy{
+			Time: now.UTC().Truncate(time.Millisecond), Release: cfg.Release,
+			Checksum: cfg.Checksum, Source: cfg.Source, Platform: cfg.Platform,
+		})
 	}
 	r.record.Deploys = deploys[max(0, len(deploys)-deploysMax):]
 	recent := map[string]byMethod{}

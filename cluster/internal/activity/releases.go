@@ -41,7 +41,7 @@ func (all releaseSums) add(node string, part record) {
 		if r.Started.IsZero() || d.Time.Before(r.Started) {
 			r.Started = d.Time
 		}
-		period := apitypes.BuildPeriod{Checksum: d.Checksum, Started: d.Time}
+		period := apitypes.BuildPeriod{Checksum: d.Checksum, Source: d.Source, Platform: d.Platform, Started: d.Time}
 		if i == len(part.Deploys)-1 {
 			r.Nodes = append(r.Nodes, node)
 		} else {

@@ -176,9 +176,11 @@ func (s *turnSelection) checkDeploys(ctx context.Context, nodes *nodeapi.Client,
 	return nil
 }
 
-// checkBuilds refuses a name that stands for several executables in the period. The log can't tell their turns apart.
+// checkBuilds refuses a name that stands for different code in the period. The log can't tell their turns apart.
 func (s *turnSelection) checkBuilds(periods []apitypes.BuildPeriod) error {
 	checksums := map[string]bool{}
+	var inPeriod []apitypes.BuildPeriod
+	differ := false
 	var lines []string
 	for _, p := range periods {
 		endedBefore := !p.Ended.IsZero() && !p.Ended.After(s.since.Time)
@@ -187,6 +189,10 @@ func (s *turnSelection) checkBuilds(periods []apitypes.BuildPeriod) error {
 			continue
 		}
 		checksums[p.Checksum] = true
+		for _, other := range inPeriod {
+			differ = differ || !p.SameCode(other)
+		}
+		inPeriod = append(inPeriod, p)
 		since, until := p.Started, "now"
 		if since.Before(s.since.Time) {
 			since = s.since.Time
@@ -197,7 +203,7 @@ func (s *turnSelection) checkBuilds(periods []apitypes.BuildPeriod) error {
 		name := term.Printable(cmp.Or(p.Checksum, "unknown"))
 		lines = append(lines, fmt.Sprintf("  build %s: --since %s --until %s\n", name, cli.ExactTime(since), until))
 	}
-	if len(checksums) < 2 || s.byRelease.ifDifferent || s.approximate {
+	if !differ || s.byRelease.ifDifferent || s.approximate {
 		return nil
 	}
 	return exit.Errorf(exit.Check, "%d different builds ran as release %s, so nothing was changed\n%s"+
