@@ -41,8 +41,8 @@ type connections struct {
 type waitingConnection struct {
 	conn net.Conn
 	end  func(net.Conn)
-	// accepted is zero unless the connection is fresh.
-	accepted time.Time
+	// accepted is zero unless the connection is fresh, and answered unless it is idle and speaks HTTP/1.1.
+	accepted, answered time.Time
 }
 
 func newConnections(cfg *Config) *connections {
@@ -59,10 +59,14 @@ func newConnections(cfg *Config) *connections {
 
 // Add implements h2.IdleSet.
 func (s *connections) Add(conn net.Conn, end func(net.Conn)) {
+	s.addIdle(&waitingConnection{conn: conn, end: end})
+}
+
+func (s *connections) addIdle(c *waitingConnection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.remove(conn)
-	s.byConn[conn] = s.idle.PushBack(&waitingConnection{conn: conn, end: end})
+	s.remove(c.conn)
+	s.byConn[c.conn] = s.idle.PushBack(c)
 	for s.idle.Len() > s.idleMax() {
 		s.evict(oldestOf(&s.idle))
 	}
@@ -83,7 +87,7 @@ func (s *connections) stateChanged(conn net.Conn, state http.ConnState) {
 		defer s.mu.Unlock()
 		s.byConn[conn] = s.fresh.PushBack(&waitingConnection{conn: conn, end: streams.CloseNow, accepted: time.Now()})
 	case http.StateIdle:
-		s.Add(conn, streams.CloseNow)
+		s.addIdle(&waitingConnection{conn: conn, end: streams.CloseNow, answered: time.Now()})
 	default:
 		s.Remove(conn)
 	}

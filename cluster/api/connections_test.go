@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"net"
@@ -55,4 +56,41 @@ func TestIdleConnectionsAreLimited(t *testing.T) {
 			t.Errorf("HTTP/%d: the server closed connections within its limit", major)
 		}
 	}
+}
+
+// A client can't tell whether a request has run if its connection closes without notice.
+func TestShutdownAnnouncesTheEndOfKeptConnections(t *testing.T) {
+	const clients = 16
+	n := start(t)
+	var busy, ended sync.WaitGroup
+	for range clients {
+		conn, err := net.Dial("tcp", n.addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		busy.Add(1)
+		answered := sync.OnceFunc(busy.Done)
+		ended.Go(func() {
+			defer answered()
+			for responses := bufio.NewReader(conn); ; answered() {
+				io.WriteString(conn, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+				response, err := http.ReadResponse(responses, nil)
+				if err != nil {
+					t.Errorf("a request got no answer: %v", err)
+					return
+				}
+				io.Copy(io.Discard, response.Body)
+				response.Body.Close()
+				if response.Close {
+					return
+				}
+			}
+		})
+	}
+	busy.Wait()
+	if err := n.server.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
+	ended.Wait()
 }

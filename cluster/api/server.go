@@ -35,6 +35,7 @@ type Server struct {
 	h2   *h2.Server
 	// A request passes these in turn.
 	connections *connections
+	keepAlive   *keepAlive
 	certified   certifiedConnections
 	spare       *spareConnections
 	relay       *calls.Relay
@@ -96,9 +97,10 @@ func New(cfg Config) (*Server, error) {
 	}
 	origins.refused = s.guard.recordForeignPage
 	s.spare = newSpareConnections(life, &cfg, s.connections, p.spareTotal)
+	s.keepAlive = newKeepAlive(s.connections)
 	s.wire(life, p)
 	s.http = &http.Server{
-		Handler:           s,
+		Handler:           s.keepAlive.handler(s),
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
 		ConnContext:       connContext,
 		ConnState:         s.connections.stateChanged,
@@ -123,22 +125,24 @@ func (s *Server) Serve(l net.Listener) error {
 		stop := s.certified.follow(port)
 		defer stop()
 	}
-	l = pacedListener{l, s.connections, s.spare}
+	l, release := s.keepAlive.listener(pacedListener{l, s.connections, s.spare})
+	defer release()
 	var err error
 	if s.cfg.TLS != nil {
 		err = s.http.ServeTLS(l, "", "")
 	} else {
 		err = s.http.Serve(l)
 	}
-	if errors.Is(err, http.ErrServerClosed) {
+	if errors.Is(err, http.ErrServerClosed) || s.keepAlive.ended() {
 		return nil
 	}
 	return err
 }
 
-// Shutdown accepts no more calls, waits for the calls in flight until the context ends, and
-// closes all connections.
+// Shutdown accepts no more connections, and gives busy HTTP/1.1 clients up to a second for a last request. Then it accepts no
+// more calls, waits for the calls in flight until the context ends, and closes all connections.
 func (s *Server) Shutdown(ctx context.Context) error {
+	s.keepAlive.finish(ctx)
 	s.endWatches()
 	linksEnded := s.links.Shutdown()
 	s.sockets.Drain()
