@@ -42,7 +42,7 @@ const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/sche
 	/v1/actors/{kind}?states /ringmaster.ActorService/Search
 	/v1/members /v1/members/{name}/{decision} /v1/members/{name}/drain /v1/members/{name}/undrain /v1/members/{name}/decommission
 	/v1/members/{name}/recommission /v1/events /v1/events/watch /v1/history /v1/history/node /v1/masterships /v1/dashboard/watch
-	/v1/load /v1/load/node /v1/releases /v1/releases/node /v1/samples/watch
+	/v1/load /v1/load/node /v1/releases /v1/releases/node /v1/stop/node /v1/samples/watch
 	/v1/dashboard/node /v1/rebalance /v1/rebalance/plan /v1/rebalance/apply /v1/rebalance/cancel /v1/upgrade /v1/upgrade/finalize
 	/v1/recover /v1/recover/copy /v1/recover/copies /v1/chaos /v1/chaos/nodes /v1/chaos/nodes/{name}/{fault} /v1/tasks /v1/tasks/node
 	/v1/erasures /v1/topics /v1/backup/program /v1/types

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/cluster/internal/status"
 )
 
 // Node is a running node. Its methods may be called from any goroutine.
@@ -75,13 +74,18 @@ func (n *Node) Clustered() bool { return n.store.ClusterID() != "" }
 
 // StopBlockers returns the names of the members that must return or catch up before this node
 // can stop without a partition losing its majority. Partitions that have no majority now, or
-// whose replicas are all present, do not count: waiting does not help them.
+// whose replicas are all present, do not count: waiting does not help them. A member that has
+// begun to stop counts as missing.
 func (n *Node) StopBlockers(ctx context.Context) ([]string, error) {
-	s, err := n.status.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return status.StopBlockers(s), nil
+	return n.stopOrder.Blockers(ctx)
+}
+
+// AwaitSafeStop waits until [Node.StopBlockers] returns no member, and calls waiting with each new
+// set of members. The node serves meanwhile. Nodes that call it at the same time take turns, unless
+// all members stop. It fails only if the context ends. Either way, the other nodes then count this
+// one as missing, so call Stop next.
+func (n *Node) AwaitSafeStop(ctx context.Context, waiting func(members []string)) error {
+	return n.stopOrder.Await(ctx, waiting)
 }
 
 // Handler returns the node's API, to mount on the program's own server:

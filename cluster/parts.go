@@ -29,6 +29,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/presence"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/cluster/internal/stoporder"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
@@ -100,6 +101,8 @@ type parts struct {
 	server  *api.Server
 	mounted *backend.Mount
 	client  *client.Client
+
+	stopOrder stoporder.Order
 
 	followingKeys, sharing, watchingCertificates, recordingActivity, watchingAddress *routine
 	// listener is set when all parts run, if the config has an EventListener.

@@ -22,6 +22,8 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	if err != nil {
 		return err
 	}
+	p.stopOrder.Status = p.status.Status
+	p.stopOrder.Get = o.others.Get
 	engine := p.backend()
 	operations := p.operations()
 	port := p.trust.Server()
@@ -111,6 +113,7 @@ func (p *parts) routes(o *opening) map[string]http.Handler {
 	maps.Copy(all, trust.SyncRoutes(p.trust, p.share, p.certificates))
 	maps.Copy(all, timeline.Routes(o.timeline.Own))
 	maps.Copy(all, (&activity.Reader{Own: p.activity, Others: p.members.Others, Get: o.others.Get}).Routes())
+	maps.Copy(all, p.stopOrder.Routes())
 	maps.Copy(all, p.delivery.Routes())
 	maps.Copy(all, p.backups.Routes())
 	maps.Copy(all, p.cfg.devClock.Routes())

@@ -67,7 +67,7 @@ func (n *Node) Stop(ctx context.Context) error { return n.stop(ctx, true) }
 
 // PrepareStop takes the first steps of Stop: the node starts no more tasks, transfers its
 // masterships, and waits for its running tasks. It still serves calls and keeps its replicas
-// current, so a program can check StopBlockers again after a long wait. Call Stop afterwards;
+// current, so a program can call AwaitSafeStop again after a long wait. Call Stop afterwards;
 // it also returns the errors of these steps.
 func (n *Node) PrepareStop(ctx context.Context) { n.prepareStop(ctx, true) }
 
@@ -77,6 +77,7 @@ func (n *Node) prepareStop(ctx context.Context, others bool) {
 			return
 		}
 		n.faults.EndPause()
+		n.stopOrder.Leave()
 		n.logger.Info("node stops")
 		n.history.Stopped(n.ID())
 		if !others {

@@ -144,6 +144,22 @@ func TestGRPCHealth(t *testing.T) {
 	}
 }
 
+func TestServingProbe(t *testing.T) {
+	n := start(t)
+	for _, serving := range []bool{true, false} {
+		n.engine.view = func(s *api.Status) { s.Partitions[1].Master, s.Serving = "", serving }
+		for probe, want := range map[string]bool{"": false, "serving": serving} {
+			if got := n.do(http.MethodGet, "/readyz?"+probe, ""); (got.status == http.StatusOK) != want {
+				t.Errorf("/readyz?%s of a node that serves (%t): %v", probe, serving, got)
+			}
+			got := n.do(http.MethodPost, "/grpc.health.v1.Health/Check", `{"service":"`+probe+`"}`, "Content-Type", "application/json")
+			if strings.Contains(got.body, "SERVING_STATUS_SERVING") != want {
+				t.Errorf("the gRPC service %q of a node that serves (%t): %v", probe, serving, got)
+			}
+		}
+	}
+}
+
 func TestViews(t *testing.T) {
 	n := start(t)
 	got := n.do(http.MethodGet, "/v1/status", "")

@@ -25,6 +25,9 @@ type Status struct {
 	// Ready means that the node can serve; Reasons say why not. The API sets both.
 	Ready   bool     `json:"ready"`
 	Reasons []string `json:"reasons"`
+	// Serving means that a load balancer should send calls to the node. Unlike Ready, it stays set while
+	// some partitions have no master.
+	Serving bool `json:"serving"`
 	// Draining means that the node transfers its masterships to other nodes.
 	Draining bool      `json:"draining"`
 	Started  time.Time `json:"started"`

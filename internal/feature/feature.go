@@ -80,6 +80,7 @@ var (
 	ContinuedTimers = add(7, "repeating timers that continue when a turn sets them again")
 	LargeReplies    = add(7, "stored replies above 4 KiB")
 	CanonicalAny    = add(7, "digests that ignore the order of maps inside an `Any`")
+	OrderedStops    = add(7, "stops that wait for other stopping nodes, which two upgraded nodes use at once")
 	Tunnels         = add(7, "requests between nodes through their port for links, which two upgraded nodes use at once")
 )
 

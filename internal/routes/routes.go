@@ -75,9 +75,9 @@ func All() []Route { return slices.Clone(table) }
 // the keys of other kinds.
 var table = []Route{
 	{"GET /healthz", Open, "", "Liveness probe: fails only if this node's engine has stopped."},
-	{"GET /readyz", Open, "", "Readiness probe: succeeds if this node can serve."},
+	{"GET /readyz", Open, "", "Readiness probe. With `serving`, it also succeeds while only some partitions work, for load balancers."},
 	{ReadyVerbose, View, "", "Lists the readiness checks with their results."},
-	{"POST /grpc.health.v1.Health/Check", Open, "", "Readiness probe for gRPC."},
+	{"POST /grpc.health.v1.Health/Check", Open, "", "Readiness probe for gRPC. The service `serving` is the probe for load balancers."},
 	{"POST /grpc.health.v1.Health/Watch", Open, "", "Streams changes of the readiness over gRPC."},
 
 	{Known, Describe, "", "A malformed request, whose error lists the names that exist."},
@@ -112,6 +112,7 @@ var table = []Route{
 	{"GET /v1/load/node", View, "", "Returns this node's part of the load; other nodes request it."},
 	{"GET /v1/releases", View, "", "Lists the application's releases, and compares the turns of `old` and `new` by method."},
 	{"GET /v1/releases/node", View, "", "Returns this node's part of the releases; other nodes request it."},
+	{"GET /v1/stop/node", View, "", "Tells whether this node is about to stop; other nodes request it."},
 	{"GET /v1/samples/watch", ReadState, "", "Streams a sample of this node's turns to `rehearse --live`. The audit log records it."},
 	{"GET /v1/rebalance", View, "", "Shows the running and pending moves of replicas."},
 	{"GET /v1/rebalance/plan", View, "", "Shows the moves that would balance the cluster."},

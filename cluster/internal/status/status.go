@@ -98,20 +98,25 @@ func (r *Reader) Tick(now time.Time) {
 		r.nextSample = now.Add(loadWindow)
 		r.cfg.Engine.Replicas(func(reports []*messages.ReplicaReport) { r.cfg.Stats.sample(reports, time.Now()) })
 	}
+	// Each check asks the ring owner. When many nodes start together, checks at every tick would leave it no time to admit them.
+	if r.wasReady() || !r.checks.begin(now, protocol.Pause(len(r.cfg.Gossip.Members()))) {
+		return
+	}
+	r.cfg.Engine.Status(func(s *node.Status) {
+		began := time.Now()
+		if len(r.combine(s).Unready()) == 0 {
+			r.readyOnce.Do(func() { close(r.ready) })
+		}
+		r.checks.end(time.Since(began))
+	})
+}
+
+func (r *Reader) wasReady() bool {
 	select {
 	case <-r.ready:
+		return true
 	default:
-		// Each check asks the ring owner. When many nodes start together, checks at every tick would leave it no time to admit them.
-		if !r.checks.begin(now, protocol.Pause(len(r.cfg.Gossip.Members()))) {
-			return
-		}
-		r.cfg.Engine.Status(func(s *node.Status) {
-			began := time.Now()
-			if len(r.combine(s).Unready()) == 0 {
-				r.readyOnce.Do(func() { close(r.ready) })
-			}
-			r.checks.end(time.Since(began))
-		})
+		return false
 	}
 }
 
@@ -144,6 +149,7 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 	status.RetiredStores = retired
 	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, diverged)...)
 	status.Reasons = status.Unready()
+	status.Serving = serving(status, r.wasReady())
 	status.Cluster = operator.Judge(status)
 	return status, nil
 }
@@ -224,10 +230,8 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 // Until then, calls that use schedules, indexes or replies to sends fail. It does not wait for
 // members that are down.
 func (r *Reader) awaitsLevel(s *node.Status, table *messages.Table) bool {
-	select {
-	case <-r.ready:
+	if r.wasReady() {
 		return false
-	default:
 	}
 	down := func(m *messages.Member) bool {
 		return m.GetNodeId() != r.cfg.Self.GetNodeId() && !slices.Contains(s.Reachable, m.GetNodeId())

@@ -91,28 +91,3 @@ func TestRefusedAlerts(t *testing.T) {
 		}
 	}
 }
-
-func TestStopBlockers(t *testing.T) {
-	for _, test := range []struct{ about, replicas, down, behind, want string }{
-		{"all are up", "a b c", "", "", ""},
-		{"one is down", "a b c", "b", "", "b"},
-		{"one is behind", "a b c", "", "c", "c"},
-		{"this one is behind", "a b c", "", "a", ""},
-		{"no majority", "a b c", "b c", "", ""},
-		{"one of five is down", "a b c d e", "b", "", ""},
-		{"two of five are down", "a b c d e", "b c", "", "b c"},
-		{"not its partition", "b c d", "b", "", ""},
-		{"a single node", "a", "", "", ""},
-	} {
-		s := &apitypes.Status{
-			Name: "a", Partitions: []apitypes.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
-			Health: &apitypes.HealthStatus{Partitions: []apitypes.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
-		}
-		for name := range strings.FieldsSeq("a b c d e") {
-			s.Members = append(s.Members, apitypes.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
-		}
-		if got := strings.Join(StopBlockers(s), " "); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.about, got, test.want)
-		}
-	}
-}

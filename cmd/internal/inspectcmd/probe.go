@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -17,13 +16,11 @@ import (
 
 // probeConfig holds the flags of probe.
 type probeConfig struct {
-	addrs   []string
-	timeout time.Duration
-	wait    time.Duration
+	nodeapi.Remote
+	wait time.Duration
 }
 
-// probePaths are the paths of the two probes, as in Kubernetes.
-var probePaths = map[string]string{"live": "/healthz", "ready": "/readyz"}
+var probePaths = map[string]string{"live": "/healthz", "ready": "/readyz", "serving": "/readyz?serving"}
 
 const (
 	probeTimeout  = 5 * time.Second
@@ -32,24 +29,27 @@ const (
 
 // Probe returns the command 'probe'.
 func Probe(env *cli.Env) *cobra.Command {
-	p := probeConfig{addrs: []string{cli.DefaultAddr}}
+	p := probeConfig{Remote: nodeapi.Remote{Addrs: []string{cli.DefaultAddr}}}
 	c := &cobra.Command{
-		Use:   "probe live|ready",
+		Use:   "probe live|ready|serving",
 		Short: "Check that nodes are alive or ready",
 		Long: `A liveness probe succeeds while the node's process works. A readiness probe
 succeeds when the node can serve and has caught up, so that the next node may
-be stopped. Both need no certificate or token.
+be stopped. The probe 'serving' is for load balancers: it keeps succeeding
+while other nodes are down, as long as some partitions work.
+
+Probes need no credentials, but a secure node needs them to say why one fails.
 
 With --wait, the command returns as soon as the probe succeeds. With several
 addresses, all nodes must succeed.`,
 		Example: `  ringmaster probe ready
   systemctl restart ringmaster && ringmaster probe ready --wait 5m`,
-		Args:      cli.Between(1, 1, "live or ready"),
-		ValidArgs: []string{"live", "ready"},
+		Args:      cli.Between(1, 1, "live, ready or serving"),
+		ValidArgs: []string{"live", "ready", "serving"},
 		RunE: func(c *cobra.Command, args []string) error {
 			path := probePaths[args[0]]
 			if path == "" {
-				return exit.Errorf(exit.Usage, "unknown probe %q: use live or ready", args[0])
+				return exit.Errorf(exit.Usage, "unknown probe %q: use live, ready or serving", args[0])
 			}
 			if !c.Flags().Changed("addr") {
 				p.useListenAddress(env.Getenv)
@@ -57,12 +57,12 @@ addresses, all nodes must succeed.`,
 			return runProbe(c.Context(), env, &p, args[0], path)
 		},
 	}
-	c.Flags().Var(cli.AddressesFlag(&p.addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
-	c.Flags().DurationVar(&p.timeout, "timeout", probeTimeout, "time limit of one attempt")
+	c.Flags().Var(cli.AddressesFlag(&p.Addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
+	c.Flags().DurationVar(&p.Timeout, "timeout", probeTimeout, "time limit of one attempt")
 	c.Flags().DurationVar(&p.wait, "wait", 0, "how long to repeat a failing probe")
-	for _, name := range []string{certdir.SecretFlag, "certs-dir", "token-file"} {
-		c.Flags().String(name, "", "ignored, so that a script can give all commands the same flags")
-	}
+	c.Flags().StringVar(&p.CertsDir, "certs-dir", "", "directory with a client's certificates, to learn why a probe fails")
+	cli.SecretFlag(c, &p.SecretFile)
+	c.Flags().StringVar(&p.TokenFile, "token-file", "", "file with an access token, to learn why a probe fails")
 	return c
 }
 
@@ -80,18 +80,19 @@ func (p *probeConfig) useListenAddress(getenv func(string) (string, bool)) {
 	if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 		host = "localhost"
 	}
-	p.addrs = []string{net.JoinHostPort(host, port)}
+	p.Addrs = []string{net.JoinHostPort(host, port)}
 }
 
 func runProbe(ctx context.Context, env *cli.Env, p *probeConfig, name, path string) error {
 	began := time.Now()
 	for {
-		err := nodeapi.Probe(ctx, nodeapi.Remote{Addrs: p.addrs, Timeout: p.timeout}, path)
+		last := time.Since(began) >= p.wait
+		err := nodeapi.Probe(ctx, p.Remote, path, last)
 		if err == nil {
 			fmt.Fprintln(env.Out, name)
 			return nil
 		}
-		if ctx.Err() != nil || time.Since(began) >= p.wait || sched.Sleep(ctx, probeInterval) != nil {
+		if last || sched.Sleep(ctx, probeInterval) != nil {
 			return err
 		}
 	}

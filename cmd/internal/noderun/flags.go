@@ -131,7 +131,7 @@ func (s *Settings) restartFlags(g cli.FlagGroup) {
 		"time limit for transferring masterships on shutdown", cli.NonZero)
 	g.Add("task-handover", cli.Default(&s.TaskHandover, cluster.DefaultTaskHandover),
 		"how long running tasks may finish on this node during a shutdown, or after their actor moved; 0: interrupt them")
-	g.Add("stop-wait", &s.StopWait, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
+	g.Add("stop-wait", &s.StopWait, "how long a shutdown waits for missing or stopping nodes, if partitions would lose their majority")
 	g.Add("rejoin-wait", cli.Default(&s.RejoinWait, cluster.DefaultRejoinWait),
 		"how long a starting node waits for peers to confirm its data is current", cli.NonZero)
 	g.Add("finalize-after", cli.Default(&s.FinalizeAfter, cluster.DefaultFinalizeAfter),

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -204,9 +203,6 @@ func stopNode(ctx context.Context, t *term.Terminal, n *cluster.Node, cfg *Setti
 	t.Say("%s stopped after %.1f s", n.Name(), time.Since(begin).Seconds())
 }
 
-// stopWaitInterval is how often a node that waits to stop checks the other nodes.
-const stopWaitInterval = 500 * time.Millisecond
-
 // awaitOthers delays the stop of a node while a partition would lose its majority. The node
 // serves meanwhile. It returns the time that it has waited.
 func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit time.Duration) time.Duration {
@@ -216,26 +212,15 @@ func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit t
 	begin := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	next := time.NewTicker(stopWaitInterval)
-	defer next.Stop()
-	var reported []string
-	for {
-		missing, err := n.StopBlockers(ctx)
-		if err == nil && len(missing) == 0 {
-			return time.Since(begin)
-		}
-		if err == nil && !slices.Equal(missing, reported) {
-			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately",
-				n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
-			reported = missing
-		}
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			t.Say("%s stops although other nodes are missing: --stop-wait has expired", n.Name())
-			return limit
-		}
+	err := n.AwaitSafeStop(ctx, func(missing []string) {
+		t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately",
+			n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
+	})
+	if err != nil {
+		t.Say("%s stops although other nodes are missing: --stop-wait has expired", n.Name())
+		return limit
 	}
+	return time.Since(begin)
 }
 
 // WarnFixedFlags reports flags that have no effect, because the cluster exists already.

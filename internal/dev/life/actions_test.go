@@ -27,6 +27,7 @@ var actions = []action{
 	// Machines.
 	{name: "kill a node", run: (*life).killNode},
 	{name: "kill all nodes", run: (*life).killAll},
+	{name: "stop two nodes at once", run: (*life).stopTwo},
 	{name: "freeze a node", run: (*life).freezeNode},
 	{name: "cut off a node", run: (*life).cutOffNode},
 	{name: "slow a node down", run: (*life).slowNode},

@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
@@ -104,6 +106,39 @@ func (l *life) killNode() {
 func (l *life) killAll() {
 	l.kill(l.site.members...)
 	l.start(l.site.members...)
+}
+
+// stopTwo signals two nodes at once. With --stop-wait, the second one serves until the first is back.
+func (l *life) stopTwo() {
+	l.resize(firstNodes) // any two of them share a partition
+	first := l.anyMember()
+	pair := []string{first, l.site.without(first)[0]}
+	l.redeploy(func(d *deployment) { d.stopWait = true })
+	l.restart(pair...)
+	l.redeploy(func(d *deployment) { d.stopWait = false })
+	l.heal()
+	l.note("stop %q", pair)
+	for _, node := range pair {
+		process, err := os.FindProcess(l.site.PID(node))
+		l.must(err)
+		l.must(process.Signal(syscall.SIGTERM))
+	}
+	ended := func(node string) bool { return l.site.PID(node) == 0 }
+	for len(pair) > 0 {
+		l.await("the end of a node", func() error {
+			if !slices.ContainsFunc(pair, ended) {
+				return fmt.Errorf("%q still run", pair)
+			}
+			return nil
+		})
+		down := pair[slices.IndexFunc(pair, ended)]
+		pair = slices.DeleteFunc(pair, func(node string) bool { return node == down })
+		l.letWork(2)
+		for _, node := range pair {
+			l.run("probe", "serving", "--wait", "1m", "--addr", l.site.addressOf(node))
+		}
+		l.start(down)
+	}
 }
 
 func (l *life) freezeNode() {

@@ -39,6 +39,8 @@ type deployment struct {
 	partitions   int
 	manualMoves  bool
 	awaitRestore bool
+	// stopWait makes a stop wait for other nodes.
+	stopWait bool
 	// logPipe gets the log instead of its file, if set.
 	logPipe string
 }
@@ -108,6 +110,9 @@ func (s *site) deploy(d deployment) error {
 	script := fmt.Sprintf("export %s='%s'\n", app.ReleaseVariable, release)
 	if d.name != "" {
 		script += "export RINGMASTER_RELEASE=" + d.name + "\n"
+	}
+	if d.stopWait {
+		script += "export RINGMASTER_STOP_WAIT=10m\n"
 	}
 	if d.logPipe != "" {
 		script += fmt.Sprintf("exec >'%s' 2>&1\n", d.logPipe)

@@ -53,15 +53,29 @@ type checker struct {
 
 // Check implements grpchealth.Checker.
 func (c checker) Check(ctx context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
-	if req.Service != "" && !slices.Contains(c.services, req.Service) {
+	if req.Service != "" && req.Service != servingProbe && !slices.Contains(c.services, req.Service) {
 		return nil, connect.NewError(connect.CodeNotFound,
 			fmt.Errorf("there is no service %.80q; this node has %s", req.Service, strings.Join(c.services, ", ")))
 	}
+	return c.read(ctx).answer(req.Service), nil
+}
+
+// probeResults are the results of the probes for readiness and for load balancers.
+type probeResults struct{ ready, serving bool }
+
+func (c checker) read(ctx context.Context) probeResults {
 	status, err := c.status.read(ctx)
-	if err != nil || !status.Ready {
-		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
+	if err != nil {
+		return probeResults{}
 	}
-	return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}, nil
+	return probeResults{ready: status.Ready, serving: status.Ready || status.Serving}
+}
+
+func (p probeResults) answer(service string) *grpchealth.CheckResponse {
+	if p.ready || (p.serving && service == servingProbe) {
+		return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}
+	}
+	return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}
 }
 
 // healthWatcher serves the Watch method of gRPC's health service, which channels with health
@@ -75,7 +89,7 @@ type healthWatcher struct {
 	mu      sync.Mutex
 	watches map[*func()]struct{}
 	// last is the newest result while the goroutine runs.
-	last    *grpchealth.CheckResponse
+	last    *probeResults
 	running bool
 }
 
@@ -84,8 +98,8 @@ func (h *healthWatcher) Check(ctx context.Context, req *grpchealth.CheckRequest)
 	h.mu.Lock()
 	last := h.last
 	h.mu.Unlock()
-	if last != nil && req.Service == "" {
-		return last, nil
+	if last != nil && (req.Service == "" || req.Service == servingProbe) {
+		return last.answer(req.Service), nil
 	}
 	response, err := h.checker.Check(ctx, req)
 	if connect.CodeOf(err) == connect.CodeNotFound {
@@ -93,7 +107,7 @@ func (h *healthWatcher) Check(ctx context.Context, req *grpchealth.CheckRequest)
 		return &grpchealth.CheckResponse{Status: serviceUnknown}, nil
 	}
 	if err == nil && last != nil {
-		response = last // only its changes wake the watch
+		response = last.answer(req.Service) // only its changes wake the watch
 	}
 	return response, err
 }
@@ -131,7 +145,7 @@ func (h *healthWatcher) run() {
 
 // update wakes the watches after a change. It returns false if there are no watches.
 func (h *healthWatcher) update() bool {
-	now, _ := h.checker.Check(h.life, &grpchealth.CheckRequest{}) // fails only for an unknown service
+	now := h.read(h.life)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.running = len(h.watches) > 0
@@ -139,8 +153,8 @@ func (h *healthWatcher) update() bool {
 		h.last = nil
 		return false
 	}
-	if h.last == nil || h.last.Status != now.Status {
-		h.last = now
+	if h.last == nil || *h.last != now {
+		h.last = &now
 		for changed := range h.watches {
 			(*changed)()
 		}

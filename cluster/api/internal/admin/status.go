@@ -25,6 +25,10 @@ type Node interface {
 	Kinds() []*actors.Behavior
 }
 
+// servingProbe selects the probe for load balancers, as a parameter of /readyz or as a service in gRPC's health checks. Earlier
+// releases ignore the parameter, so one chart works with all of them.
+const servingProbe = "serving"
+
 // Status serves the probes and the node's view of the cluster.
 type Status struct {
 	Engine  Node
@@ -134,14 +138,14 @@ func (s *Status) refuseProbe(w http.ResponseWriter, r *http.Request, message, re
 	httpio.NotReady(message).Write(w)
 }
 
-// serveReady answers 200 if this node can serve. With ?verbose it lists its checks, one
-// per line.
+// serveReady answers 200 if this node is ready or, with ?serving, if it should get calls. With ?verbose it lists its checks,
+// one per line.
 func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
 	status, err := s.read(r.Context())
 	var reasons []string
 	if err != nil {
 		reasons = []string{err.Error()}
-	} else {
+	} else if !status.Serving || !r.URL.Query().Has(servingProbe) {
 		reasons = status.Reasons
 	}
 	if r.URL.Query().Has("verbose") {

@@ -1,0 +1,43 @@
+package status
+
+import (
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+func TestServing(t *testing.T) {
+	for _, test := range []struct {
+		about  string
+		change func(*apitypes.Status)
+		want   bool
+	}{
+		{"a partition has no master", func(*apitypes.Status) {}, true},
+		{"the ring owner counts its replica as missing", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks = 1, "missing" }, true},
+		{"the ring owner is gone too", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks, s.Health = 2, "missing", nil }, true},
+		{"its replica of that partition has failed", func(s *apitypes.Status) { s.Partitions[2].Role = apitypes.RoleStopped }, true},
+		{"it is behind in a partition that works", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks = 2, "missing" }, false},
+		{"its replica of a working partition has failed", func(s *apitypes.Status) { s.Partitions[1].Role = apitypes.RoleStopped }, false},
+		{"only the ring's partition works", func(s *apitypes.Status) { s.Partitions[1].Master = "" }, false},
+		{"it reaches no master", func(s *apitypes.Status) { s.Members[1].Linked = false }, false},
+		{"it was removed", func(s *apitypes.Status) { s.Lacks = "not a member" }, false},
+		{"it drains", func(s *apitypes.Status) { s.Draining = true }, false},
+		{"its engine has stopped", func(s *apitypes.Status) { s.Failure = "disk" }, false},
+	} {
+		s := &apitypes.Status{
+			Name: "a", ClusterID: "c", Epoch: 1, Members: []apitypes.MemberStatus{{Name: "a", Linked: true}, {Name: "b", Linked: true}},
+			Health: &apitypes.HealthStatus{Partitions: []apitypes.PartitionHealth{{ID: 2}}},
+		}
+		for id, master := range []string{"b", "b", ""} {
+			s.Partitions = append(s.Partitions,
+				apitypes.PartitionStatus{ID: uint64(id), Master: master, Role: apitypes.RoleSlave, Replicas: []string{"a", "b", "c"}})
+		}
+		test.change(s)
+		if got := serving(s, true); got != test.want {
+			t.Errorf("%s: got %t, want %t", test.about, got, test.want)
+		}
+		if serving(s, false) {
+			t.Errorf("%s: a node that was never ready gets calls", test.about)
+		}
+	}
+}
