@@ -165,6 +165,15 @@ func TestSmallClustersExpectAllTheirNodes(t *testing.T) {
 	}
 }
 
+// A second pod that expects one node could form a cluster of its own.
+func TestSinglePodAdmitsNoOther(t *testing.T) {
+	text := render(t, map[string]any{"replicas": 1})
+	files := find[core.ConfigMap](t, text, "ConfigMap").Data
+	if !maps.Equal(files, map[string]string{"ringmaster-0.yaml": "{}"}) || !strings.Contains(text, "/pods/$(POD_NAME).yaml") {
+		t.Errorf("another pod could start:\n%s", text)
+	}
+}
+
 func TestEveryReleaseNameGivesValidObjects(t *testing.T) {
 	long := strings.Repeat("a", 52)
 	seen := map[string]bool{}

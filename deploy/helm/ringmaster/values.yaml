@@ -106,7 +106,7 @@ securityContext: {}
 # With restartPolicy: Always, these are sidecars, which stop after the node.
 initContainers: []
 
-# Further volumes and their mounts, as in a pod. The names data, tmp, certs, public-cert and zones are taken.
+# Further volumes and their mounts, as in a pod. The names data, tmp, certs, public-cert and pod-files are taken.
 extraVolumes: []
 extraVolumeMounts: []
 

@@ -1,3 +1,12 @@
+{{- /*
+Not empty if each pod needs a configuration file with its name. Zones need that. So does a single pod: it expects only itself,
+so a pod that 'kubectl scale' adds could form a second cluster behind the same Service. Without a file, that pod does not start.
+*/ -}}
+{{- define "ringmaster.hasPodFiles" -}}
+{{- $single := eq (include "ringmaster.count" (list . "replicas" 3 "nodes")) "1" -}}
+{{- if or .Values.zones (and $single (ne (include "ringmaster.count" (list . "expect" 3 "nodes")) "1")) }}yes{{ end -}}
+{{- end }}
+
 {{- /* The chart's own variables, one on each line. */ -}}
 {{- define "ringmaster.ownEnv" -}}
 {{- $name := include "ringmaster.name" . -}}
@@ -13,8 +22,8 @@
 - { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
 {{- /* Kubernetes 1.35 and later copies this label from the machine to the pod. */}}
 - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
-{{- if .Values.zones }}
-- { name: RINGMASTER_CONFIG, value: /zones/$(POD_NAME).yaml }
+{{- if include "ringmaster.hasPodFiles" . }}
+- { name: RINGMASTER_CONFIG, value: /pods/$(POD_NAME).yaml }
 {{- end }}
 - { name: RINGMASTER_STOP_WAIT, value: "{{ include "ringmaster.count" (list . "stopWaitSeconds" 600 "seconds") }}s" }
 - { name: RINGMASTER_TASK_HANDOVER, value: "{{ include "ringmaster.count" (list . "taskHandoverSeconds" 300 "seconds") }}s" }

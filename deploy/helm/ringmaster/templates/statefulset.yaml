@@ -119,8 +119,8 @@ spec:
             {{- if .Values.tls.publicSecret }}
             - { name: public-cert, mountPath: /public-cert, readOnly: true }
             {{- end }}
-            {{- if .Values.zones }}
-            - { name: zones, mountPath: /zones, readOnly: true }
+            {{- if include "ringmaster.hasPodFiles" . }}
+            - { name: pod-files, mountPath: /pods, readOnly: true }
             {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
@@ -140,8 +140,8 @@ spec:
         {{- with .Values.tls.publicSecret }}
         - { name: public-cert, secret: { secretName: {{ toYaml . }}, defaultMode: 0440 } }
         {{- end }}
-        {{- if .Values.zones }}
-        - { name: zones, configMap: { name: {{ $name }}-zones } }
+        {{- if include "ringmaster.hasPodFiles" . }}
+        - { name: pod-files, configMap: { name: {{ $name }}-pods } }
         {{- end }}
   {{- /* Kubernetes rejects any change here, including labels. */}}
   volumeClaimTemplates:
