@@ -15,7 +15,8 @@ MODULE        := github.com/ringmaster/ringmaster
 COMMIT         = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
 GORELEASER    := $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 GOVULNCHECK   := $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0
-NFPM          := $(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
+# nfpm runs on this machine, but gets the package's GOARCH. Later versions need a newer Go than go.mod.
+NFPM           = GOOS= GOARCH= $(GO) run -exec 'env GOARCH=$(PACKAGE_ARCH)' github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
 # check: the branch that the change started from.
 BASE          ?= $(shell git rev-parse -q --verify --abbrev-ref origin/main 2>/dev/null || echo main)
 # image: the main package, such as that of your own program, and the tool.
@@ -136,8 +137,17 @@ s3: ## test backups in SeaweedFS on loopback; needs weed, or micromamba to insta
 protoactor: ## compare the grain in examples/protoactor with its behavior
 	cd examples/protoactor && $(GO) test -mod=mod -count=1 .
 
-package: ## build Debian and RPM packages of VERSION from bin/ringmaster
-	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t '$(TMP)/' || exit 1; done
+# A package must work with any C library, so 'make build package' links statically.
+ifneq ($(filter package,$(MAKECMDGOALS)),)
+build: export CGO_ENABLED = 0
+build: export GOOS = linux
+endif
+PACKAGE_ARCH = $(shell GOARCH=$(GOARCH) $(GO) env GOARCH)
+
+package: $(filter build,$(MAKECMDGOALS)) ## build Debian and RPM packages of VERSION for GOARCH from bin/ringmaster
+	@other=$$($(GO) version -m '$(TMP)/ringmaster' | grep -Eo 'GO(OS|ARCH)=.*' | grep -vx -e GOOS=linux -e GOARCH=$(PACKAGE_ARCH)); \
+	  [ -z "$$other" ] || { echo "bin/ringmaster was built with" $$other"; run 'make build package GOARCH=$(PACKAGE_ARCH)'"; exit 1; }
+	for format in deb rpm; do VERSION=$(VERSION) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t '$(TMP)/' || exit 1; done
 
 profile: ## update the profile of 'make build', and check that the program still builds
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && \
