@@ -47,17 +47,26 @@ func testNodesServeThroughAPartialOutage(t *testing.T, ownerLost bool) {
 		t.Errorf("without %v, all nodes are ready", lost)
 	}
 
-	// A rollout must not get past the first node that it restarts.
 	first := left[slices.IndexFunc(left, func(name string) bool { return !passes(l.Node(name), "/readyz") })]
-	if err := l.Stop(t.Context(), first); err != nil {
-		t.Log(err) // some masterships have nowhere to go
-	}
 	restart := func(names ...string) {
 		for _, name := range names {
 			if err := l.Restart(t.Context(), name); err != nil {
 				t.Fatal(err)
 			}
 		}
+	}
+	if err := l.Kill(first); err != nil {
+		t.Fatal(err)
+	}
+	restart(first)
+	_ = sched.Sleep(t.Context(), 15*time.Second)
+	if !passes(l.Node(first), "/readyz?serving") {
+		t.Errorf("%s gets no calls after a crash: %s", first, httpText(t, http.MethodGet, l.Node(first), "/readyz?verbose"))
+	}
+
+	// A rollout must not get past the first node that it restarts.
+	if err := l.Stop(t.Context(), first); err != nil {
+		t.Log(err) // some masterships have nowhere to go
 	}
 	restart(first)
 	_ = sched.Sleep(t.Context(), 15*time.Second)

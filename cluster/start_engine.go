@@ -78,7 +78,7 @@ func (p *parts) startEngine(o *opening) error {
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
 		RetiredStores: func() (all, diverged []string) { return retiredStores(p.cfg.Dir) },
-		OtherClusters: &p.otherClusters, AddressAlerts: p.addressAlerts,
+		OtherClusters: &p.otherClusters, AddressAlerts: p.addressAlerts, Interrupted: p.history.Interrupted,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

@@ -22,6 +22,8 @@ type History struct {
 	// Journal records the starts, stops and lost links, and Masterships the changes of masters.
 	Journal     timeline.Journal
 	Masterships Masterships
+	// Interrupted means that the node's previous process ended without beginning to stop, for example with its machine.
+	Interrupted bool
 
 	self  *messages.Member
 	table func() *messages.Table
@@ -40,6 +42,11 @@ func OpenHistory(dir string, self *messages.Member, table func() *messages.Table
 	r := &History{self: self, table: table}
 	if dir != "" {
 		r.Journal.Load(filepath.Join(dir, journalFile), logger)
+	}
+	for _, o := range r.Journal.List() {
+		if o.Node == self.GetName() {
+			r.Interrupted = o.Change == timeline.Started
+		}
 	}
 	r.recordStart(self)
 	return r

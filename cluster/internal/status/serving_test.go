@@ -15,6 +15,8 @@ func TestServing(t *testing.T) {
 		{"a partition has no master", func(*apitypes.Status) {}, true},
 		{"the ring owner counts its replica as missing", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks = 1, "missing" }, true},
 		{"the ring owner is gone too", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks, s.Health = 2, "missing", nil }, true},
+		{"no ring owner has reported", func(s *apitypes.Status) { s.Lacks, s.Health, s.Partitions[0].Master = "unknown", nil, "" }, true},
+		{"the ring owner is about to report", func(s *apitypes.Status) { s.Lacks, s.Health = "unknown", nil }, false},
 		{"its replica of that partition has failed", func(s *apitypes.Status) { s.Partitions[2].Role = apitypes.RoleStopped }, true},
 		{"it is behind in a partition that works", func(s *apitypes.Status) { s.MissingReplicas, s.Lacks = 2, "missing" }, false},
 		{"its replica of a working partition has failed", func(s *apitypes.Status) { s.Partitions[1].Role = apitypes.RoleStopped }, false},
@@ -37,7 +39,7 @@ func TestServing(t *testing.T) {
 			t.Errorf("%s: got %t, want %t", test.about, got, test.want)
 		}
 		if serving(s, false) {
-			t.Errorf("%s: a node that was never ready gets calls", test.about)
+			t.Errorf("%s: a node that must become ready first gets calls", test.about)
 		}
 	}
 }

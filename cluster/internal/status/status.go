@@ -42,6 +42,8 @@ type Config struct {
 
 	Self    *messages.Member
 	Started time.Time
+	// Interrupted means that the previous process ended without beginning to stop.
+	Interrupted bool
 	// Rebalance, ReplaceAfter and AwaitRestore are the node's settings.
 	AwaitRestore bool
 	Rebalance    string
@@ -149,7 +151,7 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 	status.RetiredStores = retired
 	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, diverged)...)
 	status.Reasons = status.Unready()
-	status.Serving = serving(status, r.wasReady())
+	status.Serving = serving(status, r.mayServeUnready())
 	status.Cluster = operator.Judge(status)
 	return status, nil
 }
