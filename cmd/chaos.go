@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
@@ -249,7 +250,7 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 	return func(sound bool) error {
 		err := processes.Close()
 		if temporary && sound {
-			return errors.Join(err, os.RemoveAll(cfg.processes.Dir))
+			return errors.Join(err, files.RemoveAll(cfg.processes.Dir))
 		}
 		env.Say("data and logs of the nodes: %s", cfg.processes.Dir)
 		return err

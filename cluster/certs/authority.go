@@ -34,6 +34,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
 )
 
@@ -194,7 +195,7 @@ func FinishRotation(dir string) (*Authority, error) {
 	if err := WriteFile(filepath.Join(dir, CAFile), a.Roots()); err != nil {
 		return nil, err
 	}
-	if err := os.Remove(filepath.Join(dir, lineage.CrossFile)); !errors.Is(err, fs.ErrNotExist) {
+	if err := files.Remove(filepath.Join(dir, lineage.CrossFile)); !errors.Is(err, fs.ErrNotExist) {
 		return a, err
 	}
 	return a, nil

@@ -399,7 +399,7 @@ func (p *Processes) Wipe(node string) error {
 	if err != nil {
 		return err
 	}
-	return os.RemoveAll(filepath.Join(n.dir, "data"))
+	return files.RemoveAll(filepath.Join(n.dir, "data"))
 }
 
 // Save implements Control.
@@ -409,7 +409,7 @@ func (p *Processes) Save(node string) error {
 		return err
 	}
 	saved := filepath.Join(n.dir, "saved")
-	return errors.Join(os.RemoveAll(saved), os.CopyFS(saved, os.DirFS(filepath.Join(n.dir, "data"))))
+	return errors.Join(files.RemoveAll(saved), os.CopyFS(saved, os.DirFS(filepath.Join(n.dir, "data"))))
 }
 
 // SetBack implements Control.

@@ -93,7 +93,7 @@ func (p *Processes) closeTasks() error {
 	if host == nil {
 		return nil
 	}
-	return errors.Join(host.Close(), os.Remove(filepath.Join(p.cfg.Dir, tasksFile)))
+	return errors.Join(host.Close(), files.Remove(filepath.Join(p.cfg.Dir, tasksFile)))
 }
 
 // withClock adds the jumps since a node's start to its faults. They must then not expire.

@@ -137,7 +137,7 @@ func (r *joinResponse) store(dir string, key []byte) error {
 
 // Finish deletes what only an unfinished join needs.
 func Finish(dir string) error {
-	if err := os.Remove(filepath.Join(dir, pendingFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := files.Remove(filepath.Join(dir, pendingFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

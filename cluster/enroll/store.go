@@ -101,7 +101,7 @@ func (s *store) list(now time.Time) ([]*record, error) {
 			return nil, err
 		}
 		if now.Sub(r.Expires) > keepExpired {
-			if err := os.Remove(s.file(id)); err != nil {
+			if err := files.Remove(s.file(id)); err != nil {
 				return nil, err
 			}
 			continue

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
 
@@ -92,7 +93,7 @@ func deletePath(path string) error {
 			}
 		}
 		for _, name := range names {
-			if err := ignoreMissing(os.Remove(filepath.Join(path, name))); err != nil {
+			if err := ignoreMissing(files.Remove(filepath.Join(path, name))); err != nil {
 				return err
 			}
 		}
@@ -100,7 +101,7 @@ func deletePath(path string) error {
 			return nil // the directory keeps its other files
 		}
 	}
-	return ignoreMissing(os.Remove(path))
+	return ignoreMissing(files.Remove(path))
 }
 
 func ignoreMissing(err error) error {

@@ -78,7 +78,7 @@ func (d *directory) written() (*stored, error) {
 }
 
 func (d *directory) abort() error {
-	return errors.Join(os.RemoveAll(d.partial), os.RemoveAll(d.partial+tarSuffix))
+	return errors.Join(files.RemoveAll(d.partial), files.RemoveAll(d.partial+tarSuffix))
 }
 
 func (d *directory) publish(names []string, at time.Time) error {

@@ -77,7 +77,7 @@ func (f *Folder) Put(ctx context.Context, key string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(out.file.Name()) //nolint:errcheck // it is gone after the rename
+	defer files.Remove(out.file.Name()) //nolint:errcheck // it is gone after the rename
 	_, err = out.Write(content)
 	if err := errors.Join(err, out.commit()); err != nil {
 		return err
@@ -152,5 +152,5 @@ func (f *Folder) Remove(ctx context.Context, key string) error {
 	if f.place.remote() {
 		return f.bucket.Remove(ctx, f.place.prefix()+key)
 	}
-	return ignoreMissing(os.Remove(f.path(key)))
+	return ignoreMissing(files.Remove(f.path(key)))
 }

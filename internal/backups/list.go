@@ -138,7 +138,7 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 // concernsOneBackup reports whether a failed read leaves the other backups of a location usable. An outage does not: a
 // list without the backups that it hides would make an older one the newest.
 func concernsOneBackup(err error) bool {
-	return errors.Is(err, fs.ErrPermission) || machine.Is(err, syscall.EIO) ||
+	return errors.Is(err, fs.ErrPermission) || machine.Is(err, syscall.EIO) || machine.Is(err, syscall.EAGAIN) ||
 		s3.HasCause(err, s3.Cold) || s3.HasCause(err, s3.Denied) || s3.HasCause(err, s3.Rejected)
 }
 

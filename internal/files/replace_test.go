@@ -37,20 +37,27 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// On Windows, a rename fails while a reader has the old file open.
-func TestReplaceWhileOthersRead(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "access.yaml")
-	if err := Replace(name, []byte("old"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	reader, err := os.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer reader.Close()
-	defer time.AfterFunc(100*time.Millisecond, func() { reader.Close() }).Stop()
-	if err := Replace(name, []byte("new"), 0o600); err != nil {
-		t.Error(err)
+// Windows refuses these changes while a reader has the file open.
+func TestChangesWaitForReaders(t *testing.T) {
+	for what, change := range map[string]func(name string) error{
+		"Replace":   func(name string) error { return Replace(name, []byte("new"), 0o600) },
+		"Remove":    Remove,
+		"RemoveAll": func(name string) error { return RemoveAll(filepath.Dir(name)) },
+	} {
+		name := filepath.Join(t.TempDir(), "access.yaml")
+		if err := Replace(name, []byte("old"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		reader, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		timer := time.AfterFunc(100*time.Millisecond, func() { reader.Close() })
+		if err := change(name); err != nil {
+			t.Errorf("%s: %v", what, err)
+		}
+		timer.Stop()
+		reader.Close()
 	}
 }
 

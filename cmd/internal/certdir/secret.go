@@ -55,7 +55,7 @@ func NewSecret() (s *Secret, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }() // the key must not stay behind unnoticed
+	defer func() { err = errors.Join(err, files.RemoveAll(dir)) }() // the key must not stay behind unnoticed
 	if err := errors.Join(createCA(dir), ensureGossipKey(dir)); err != nil {
 		return nil, err
 	}

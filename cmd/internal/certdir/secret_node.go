@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
 )
 
@@ -43,7 +44,7 @@ func (d *Dir) Needs(s *Secret) bool {
 func (d *Dir) Install(s *Secret, accessFile string) error {
 	// ca.crt goes first and returns last. Without it, the next start repeats an interrupted installation.
 	for _, name := range secretFiles {
-		if err := os.RemoveAll(filepath.Join(d.Path, name)); err != nil {
+		if err := files.RemoveAll(filepath.Join(d.Path, name)); err != nil {
 			return err
 		}
 	}
@@ -70,7 +71,7 @@ func (d *Dir) Confirmed() bool { return !exists(filepath.Join(d.Path, unconfirme
 
 // Confirm keeps the files, whatever secret the node gets later.
 func (d *Dir) Confirm() error {
-	if err := os.Remove(filepath.Join(d.Path, unconfirmedFile)); !errors.Is(err, fs.ErrNotExist) {
+	if err := files.Remove(filepath.Join(d.Path, unconfirmedFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

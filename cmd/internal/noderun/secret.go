@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
 	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/messages"
@@ -150,7 +151,7 @@ func (n *secretNode) provideFiles(ctx context.Context, secret *certdir.Secret, p
 		history := filepath.Join(n.cfg.Dir, accessHistoryFile)
 		if !n.dir.Confirmed() {
 			// The tokens of a wrong secret must not count as edits in this cluster.
-			if err := os.RemoveAll(history); err != nil {
+			if err := files.RemoveAll(history); err != nil {
 				return err
 			}
 		}

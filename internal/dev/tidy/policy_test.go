@@ -225,7 +225,7 @@ var exceptions = []exception{
 	{"error text", "cmd/internal/nodeapi/errors.go", "errors of crypto/tls and net/http without a type"},
 	{"error text", "cmd/protogo/protogo.go", "an error of the protobuf compiler without a type"},
 	{"error text", "internal/s3/error.go", "an error of the S3 client without a type"},
-	{"system", "internal/files/rename.go", "the one place that renames files and syncs directories"},
+	{"system", "internal/files/directory.go", "the one place that renames files and syncs directories"},
 	{"level", "internal/feature/feature.go", "the table of features"},
 	{"level", "actors/node/config.go", "it declares the level of this program"},
 	{"level", "actors/workflow/turn.go", "a run stores the level that it has seen"},

@@ -14,17 +14,26 @@ import (
 )
 
 const (
-	// inUseWait is how long [Rename] waits for the readers of a file.
+	// inUseWait is how long a change waits for the readers of a file.
 	inUseWait = 5 * time.Second
 	// inUsePause is the time between two attempts on a file that is in use.
 	inUsePause = 10 * time.Millisecond
 )
 
-// Rename is [os.Rename]. Windows refuses that while either file is open, so there it waits for
-// brief readers, such as a node that reloads the file, or a virus scanner.
-func Rename(from, to string) error {
+// Rename is [os.Rename], but waits for brief readers.
+func Rename(from, to string) error { return whenUnused(func() error { return os.Rename(from, to) }) }
+
+// Remove is [os.Remove], but waits for brief readers.
+func Remove(name string) error { return whenUnused(func() error { return os.Remove(name) }) }
+
+// RemoveAll is [os.RemoveAll], but waits for brief readers.
+func RemoveAll(name string) error { return whenUnused(func() error { return os.RemoveAll(name) }) }
+
+// whenUnused repeats a change that Windows refuses while a file or directory is open, for example in a node that
+// reloads or lists it, or in a virus scanner.
+func whenUnused(change func() error) error {
 	for began := time.Now(); ; pause() {
-		err := os.Rename(from, to)
+		err := change()
 		inUse := runtime.GOOS == "windows" && (errors.Is(err, fs.ErrPermission) || machine.Is(err, syscall.EAGAIN))
 		if !inUse || time.Since(began) > inUseWait {
 			return err
