@@ -256,10 +256,12 @@ mutants: ## list the small changes of FILES that no test notices, with the flags
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
 
-builds: ## build the program as 'go install' does, and for macOS and Windows
+builds: ## build the program as 'go install' does, and build and vet it for macOS and Windows
 	$(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=windows $(GO) build -o /dev/null ./cmd/ringmaster
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
+	GOOS=windows $(GO) vet ./...
 
 upgrade: $(CLIENTS_MODULES) ## upgrade real processes from each RELEASE and back, under load, and call new nodes with its packages
 	$(GO) test ./cluster/chaos -count=1 -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'

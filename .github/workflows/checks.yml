@@ -38,10 +38,11 @@ jobs:
       matrix:
         job: ${{ fromJSON(needs.list.outputs.jobs) }}
     # .ci/packages installs Debian's packages. The tests need an init process that reaps killed nodes, and shared
-    # memory for Chromium. Those with real network splits create network namespaces.
+    # memory for Chromium. Nightly tests create namespaces. Container engines can't keep their files on an overlay, so
+    # /var/tmp is a volume.
     container:
       image: golang:1.26-bookworm
-      options: --init --shm-size=2g ${{ matrix.job == 'long' && '--privileged' || '' }}
+      options: --init --shm-size=2g ${{ inputs.set == 'nightly' && '--privileged --volume /var/tmp' || '' }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -56,17 +57,26 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # Jobs compile with different flags, so each has its own cache. A new one each week keeps it small and current.
-      - id: cache
+      # A repository's caches may have 10 GB together, so all jobs share that of the job "test", which compiles the most.
+      # A new one each week keeps it small and current.
+      - id: week
         run: echo "key=$(go env GOVERSION)-$(date -u +%G-%V)" >>"$GITHUB_OUTPUT"
-      - uses: actions/cache@v5
+      - id: cache
+        uses: actions/cache/restore@v5
         with:
-          key: ${{ matrix.job }}-${{ steps.cache.outputs.key }}-${{ hashFiles('**/go.sum', 'Makefile') }}
-          path: |
-            ~/.cache/go-build
-            ~/.cache/ringmaster
+          key: build-${{ steps.week.outputs.key }}-${{ hashFiles('**/go.sum', 'Makefile') }}
+          restore-keys: build-${{ steps.week.outputs.key }}-
+          path: ~/.cache/go-build
       - run: go clean -testcache
       - run: .ci/run setup
       - env:
           JOB: ${{ matrix.job }}
-        run: .ci/run "$JOB"
+        run: |
+          .ci/run "$JOB" || status=$?
+          [ "${status:-0}" = 77 ] || exit "${status:-0}"
+          echo "::warning title=Not run::The job $JOB has checked nothing. Its log says what the machine lacks."
+      - if: matrix.job == 'test' && github.ref == 'refs/heads/main' && steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+          path: ~/.cache/go-build

@@ -32,3 +32,30 @@ jobs:
           check-latest: true
       - run: go clean -testcache
       - run: make test
+
+  # 'dev', a call, backups and restores, with a program that is built without cgo, as for a release.
+  smoke:
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    env:
+      CGO_ENABLED: "0"
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+      - run: go test -count=1 -timeout 25m -v -run . ./internal/dev/smoke
+      # These have code for each system.
+      - run: go test -count=1 ./internal/files ./internal/machine
+      - run: go test -count=1 -run 'SetAside|FilesCanBeMoved' ./cluster/storage

@@ -223,6 +223,9 @@ func TestOfflineStepIsNeverPassed(t *testing.T) {
 	server.Close()
 	expect := runWithRecord(t, script)
 	expect("scan", false, `\n0 passed, 0 failed, 1 not run\n$`)
+	if out, _ := shell(t, "("+script+"); echo status $?", "scan"); !strings.HasSuffix(out, "status 77\n") {
+		t.Errorf("GitHub can't tell this from a failure:\n%s", out)
+	}
 	expect("scan sim", true, `\nNOT RUN: scan .*\npassed: sim .*; covered 3 seeds\n1 passed, 0 failed, 1 not run\n$`)
 	expect("scan sim", true, `\nNOT RUN: scan .*\npassed earlier: sim; covered 3 seeds\n`)
 }
