@@ -45,6 +45,10 @@ func (p *parts) openLinks(o *opening) (err error) {
 		return err
 	}
 	p.trust.Tunnels = trust.Tunnels{NodeAt: p.members.NodeAt, Links: p.links}
+	if p.cfg.Advertise != "" {
+		p.trust.Tunnels.Own = p.self.GetApiAddress()
+		p.trust.Tunnels.Port = p.port.Addr().String()
+	}
 	p.self.PeerAddress, err = p.advertised(p.links.Addr())
 	return err
 }

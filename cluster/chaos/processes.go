@@ -195,7 +195,7 @@ func (p *Processes) Disturb(ctx context.Context, node string, u cluster.Injected
 		}
 		u.Links = delays
 	}
-	return disturbAt(ctx, n.api, p.withClock(n, u))
+	return disturbAt(ctx, direct, n.api, p.withClock(n, u))
 }
 
 // hostsOf returns the addresses of a node, or of all others.
@@ -214,7 +214,7 @@ func (p *Processes) hostsOf(self *process, node string) []string {
 // Ready implements Target.
 func (p *Processes) Ready(ctx context.Context, node string) bool {
 	n, err := p.node(node)
-	return err == nil && readyAt(ctx, n.api)
+	return err == nil && readyAt(ctx, direct, n.api)
 }
 
 // Whole implements Target.

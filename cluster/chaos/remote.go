@@ -15,20 +15,25 @@ import (
 type Remote struct {
 	addresses []string
 	names     []string
-	ports     map[string]string
+	// ports has the address of each node, which leads to the same node every time, even through a load balancer.
+	ports map[string]string
+	nodes nodehttp.Client
 }
 
 // NewRemote connects to the nodes at the given addresses.
 func NewRemote(ctx context.Context, addresses []string) (*Remote, error) {
-	r := &Remote{addresses: addresses, ports: map[string]string{}}
+	r := &Remote{addresses: addresses, ports: map[string]string{}, nodes: direct}
+	r.nodes.Routes = &nodehttp.Routes{Entries: addresses}
 	for _, address := range addresses {
 		var status struct {
-			Name string `json:"name"`
+			Name   string `json:"name"`
+			NodeID string `json:"node_id"`
 		}
 		if err := ask(ctx, http.MethodGet, address, "/v1/status", nil, &status); err != nil {
 			return nil, err
 		}
-		if err := ask(ctx, http.MethodGet, address, "/v1/chaos", nil, &cluster.InjectedFaults{}); err != nil {
+		address = nodehttp.MemberAddress(status.NodeID, address)
+		if err := r.nodes.Get(ctx, address, "/v1/chaos", &cluster.InjectedFaults{}); err != nil {
 			return nil, err
 		}
 		r.names = append(r.names, status.Name)
@@ -48,11 +53,13 @@ func (r *Remote) Control() Control { return nil }
 
 // Disturb implements Target.
 func (r *Remote) Disturb(ctx context.Context, node string, u cluster.InjectedFaults) error {
-	return disturbAt(ctx, r.ports[node], u)
+	return disturbAt(ctx, r.nodes, r.ports[node], u)
 }
 
 // Ready implements Target.
-func (r *Remote) Ready(ctx context.Context, node string) bool { return readyAt(ctx, r.ports[node]) }
+func (r *Remote) Ready(ctx context.Context, node string) bool {
+	return readyAt(ctx, r.nodes, r.ports[node])
+}
 
 // Whole implements Target.
 func (r *Remote) Whole(ctx context.Context) bool { return wholeAt(ctx, r.addresses) }
@@ -86,19 +93,21 @@ func wholeAt(ctx context.Context, addresses []string) bool {
 	return false
 }
 
-func disturbAt(ctx context.Context, address string, u cluster.InjectedFaults) error {
-	return ask(ctx, http.MethodPost, address, "/v1/chaos", u, &cluster.InjectedFaults{})
+func disturbAt(ctx context.Context, nodes nodehttp.Client, address string, u cluster.InjectedFaults) error {
+	return nodes.JSON(ctx, nodehttp.Request{Method: http.MethodPost, Address: address, Path: "/v1/chaos"}, u, &cluster.InjectedFaults{})
 }
 
-func readyAt(ctx context.Context, address string) bool {
-	return ask(ctx, http.MethodGet, address, "/readyz", nil, nil) == nil
+func readyAt(ctx context.Context, nodes nodehttp.Client, address string) bool {
+	return nodes.Get(ctx, address, "/readyz", nil) == nil
 }
 
 // answerMax limits the size of an answer.
 const answerMax = 16 << 20
 
+// direct sends requests to whichever node answers at their address.
+var direct = nodehttp.Client{Do: http.DefaultClient.Do, BytesMax: answerMax}
+
 // ask sends a JSON request to a node.
 func ask(ctx context.Context, method, address, path string, question, answer any) error {
-	client := nodehttp.Client{Do: http.DefaultClient.Do, BytesMax: answerMax}
-	return client.JSON(ctx, nodehttp.Request{Method: method, Address: address, Path: path}, question, answer)
+	return direct.JSON(ctx, nodehttp.Request{Method: method, Address: address, Path: path}, question, answer)
 }

@@ -50,6 +50,14 @@ func (c *Client) learnPartitions(route *messages.Route) {
 	close(c.ready)
 }
 
+// isOwn reports whether a route is from a node of the client's cluster. The seeds may have named members of a cluster that has
+// replaced the first one.
+func (c *Client) isOwn(route *messages.Route) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byNode[route.GetNodeId()] != nil || (c.id != "" && route.GetClusterId() == c.id)
+}
+
 // learnMaster records which node is the master of a partition.
 func (c *Client) learnMaster(partition uint64, nodeID string) {
 	masters := c.masters.Load()

@@ -202,6 +202,24 @@ func (l *link) read() error {
 	}
 }
 
+// checkCluster reads the first frame of a link, before any call is sent. On this machine, the address that a member advertises may
+// belong to another cluster, such as a local one beside a forwarded port.
+func (l *link) checkCluster() error {
+	body, err := l.in.Next()
+	if err != nil {
+		return err
+	}
+	var route *messages.Route
+	if err := wire.DecodeReplies(body, l.onReply, func(r *messages.Route) { route = r }); err != nil {
+		return fmt.Errorf("the node sent an invalid frame: %w", err)
+	}
+	if route == nil || !l.peer.client.isOwn(route) {
+		return errors.New("the node at this address is not a member of the cluster")
+	}
+	l.onRoute(route)
+	return nil
+}
+
 func (l *link) onReply(r *messages.Reply) {
 	if r.GetId() == 0 {
 		l.reason = r.GetMessage()

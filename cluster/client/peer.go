@@ -165,6 +165,9 @@ func (p *peer) dial() (*link, error) {
 	began := time.Now()
 	l, err := p.upgrade(conn)
 	p.handshake.Store(int64(time.Since(began)))
+	if err == nil && !p.seed {
+		err = l.checkCluster()
+	}
 	if !release() && err == nil {
 		err = ctx.Err()
 	}

@@ -145,6 +145,10 @@ func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.Cop
 			wait.Go(func() {
 				r := &messages.CopyReports{}
 				err := o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r)
+				var members []string
+				if err == nil {
+					members = o.membersOf(ctx, nodehttp.MemberAddress(r.GetNodeId(), address), r.GetTable())
+				}
 				mu.Lock()
 				defer mu.Unlock()
 				if err != nil {
@@ -156,9 +160,7 @@ func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.Cop
 					// A given address may lead to another node next time.
 					nodes[r.GetNodeId()], found[nodehttp.MemberAddress(r.GetNodeId(), address)] = true, r
 				}
-				for _, m := range r.GetTable().GetMembers() {
-					learned = append(learned, nodehttp.MemberAddress(m.GetNodeId(), m.GetApiAddress()))
-				}
+				learned = append(learned, members...)
 			})
 		}
 		wait.Wait()
@@ -168,6 +170,23 @@ func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.Cop
 		return nil, nil, fmt.Errorf("%w: %w", hostport.ErrUnreachable, errors.Join(errs...))
 	}
 	return found, errs, nil
+}
+
+// membersOf returns the addresses of the members that a node knows. The replacement of a lost node has no table yet, but a load
+// balancer may choose it, and it sees the others in gossip.
+func (o *Operator) membersOf(ctx context.Context, address string, table *messages.Table) (addresses []string) {
+	for _, m := range table.GetMembers() {
+		addresses = append(addresses, nodehttp.MemberAddress(m.GetNodeId(), m.GetApiAddress()))
+	}
+	if len(addresses) > 0 {
+		return addresses
+	}
+	if status, err := get[apitypes.Status](ctx, o, address, "/v1/status"); err == nil {
+		for _, m := range status.Members {
+			addresses = append(addresses, nodehttp.AddressOf(&m))
+		}
+	}
+	return addresses
 }
 
 // findUnready finds the nodes that run, but cannot tell yet what they have. A starting node may still learn that its disk
@@ -197,7 +216,7 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 		for _, r := range answered {
 			if slices.Contains(r.GetReachable(), m.GetNodeId()) {
 				p.Obstacles = append(p.Obstacles, fmt.Sprintf("%s did not answer this command, "+
-					"but %s is connected to it, so it is not lost; add it to --addr", m.GetName(), r.GetName()))
+					"but %s is connected to it, so it is not lost; make a new plan, with it or %[2]s in --addr", m.GetName(), r.GetName()))
 			}
 		}
 	}

@@ -27,11 +27,14 @@ type topology struct {
 // topology asks the nodes in turn, beginning with number first.
 func (o *Operator) topology(ctx context.Context, first int) (*topology, error) {
 	var errs []error
-	addresses := o.addresses()
-	for i := range addresses {
-		t, err := o.topologyOf(ctx, addresses[(i+first)%len(addresses)])
+	known := o.addresses()
+	for i := 0; i < len(o.addresses()); i++ {
+		address := o.addresses()[i] // one that a node has named just now
+		if i < len(known) {
+			address = known[(i+first)%len(known)]
+		}
+		t, err := o.topologyOf(ctx, address)
 		if err == nil {
-			o.learn(t.status.Members)
 			return t, nil
 		}
 		errs = append(errs, err)
@@ -44,6 +47,7 @@ func (o *Operator) topologyOf(ctx context.Context, address string) (*topology, e
 	if err != nil {
 		return nil, err
 	}
+	o.learn(status.Members) // also from a node that waits to join, which a load balancer may have chosen
 	if status.ClusterID == "" || status.PartitionCount == 0 {
 		return nil, fmt.Errorf("%s: the node has not joined a cluster yet: %s", nodehttp.HostPort(address), status.Waiting)
 	}

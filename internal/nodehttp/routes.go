@@ -57,11 +57,21 @@ const direct route = ""
 // UndeliveredError means that a request has not reached the member that it was for.
 type UndeliveredError struct {
 	Reason string
-	// down means that a relay has tried to connect to the member.
+	// down means that a relay has looked for the member in vain.
 	down bool
 }
 
 func (e *UndeliveredError) Error() string { return e.Reason }
+
+// Relayed reports whether the requests for a member's address go through another node.
+func (c Client) Relayed(ctx context.Context, address string) bool {
+	known, ok := c.Routes.known.Load(address)
+	if !ok && HostPort(address) != address {
+		via, err := c.Routes.find(ctx, c, address, true)
+		return err == nil && via != direct
+	}
+	return ok && known != direct
+}
 
 // open is [Client.Open] for a member's address.
 func (rs *Routes) open(ctx context.Context, c Client, r Request) (*http.Response, error) {
@@ -99,7 +109,7 @@ func (via route) send(ctx context.Context, c Client, r Request) (*http.Response,
 		r.Address, r.Header = own, header
 	} else {
 		r.Address = string(via)
-		r.Path = apitypes.NodesPath+url.PathEscape(id)+r.Path
+		r.Path = apitypes.NodesPath + url.PathEscape(id) + r.Path
 	}
 	response, err := c.open(ctx, r)
 	e, answered := errors.AsType[*Error](err)

@@ -27,10 +27,16 @@ type Tunnels struct {
 	// NodeAt returns the other node that has an address for clients or for links, or nil.
 	NodeAt func(address string) *messages.Member
 	Links  *transport.Transport
+	// Own is the address that this node advertises for clients, and Port where it listens. Behind NAT, it may reach only the latter.
+	Own, Port string
 }
 
 // dial connects to the API of the node at an address. verified means that a tunnel has checked the node's certificate.
 func (t Tunnels) dial(ctx context.Context, address string) (conn net.Conn, verified bool, err error) {
+	if address == t.Own {
+		address = t.Port
+		t.NodeAt = nil
+	}
 	direct := func(ctx context.Context) (net.Conn, error) {
 		return sched.DialWith(ctx, &net.Dialer{Control: machine.KeepReserve}, "tcp", address)
 	}

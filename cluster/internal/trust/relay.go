@@ -32,7 +32,7 @@ func (t RelayTunnels) Open(ctx context.Context, nodeID string) (conn net.Conn, n
 	name = node.GetName()
 	switch {
 	case node == nil:
-		return nil, "", unsupportedError(fmt.Sprintf("it knows no node with the ID %.64q", nodeID))
+		return nil, "", fmt.Errorf("it knows no node with the ID %.64q", nodeID)
 	case !feature.Tunnels.At(node.GetLevel()):
 		return nil, name, unsupportedError(name + " runs an earlier release; upgrade it, or run the command where its address is reachable")
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
@@ -90,53 +89,6 @@ func (d *doctor) checkTolerance(context.Context) Finding {
 		return warning("run at least 3 nodes", "%s: the cluster has %s", o.FailureTolerance, term.Quantity(o.Nodes, "node"))
 	}
 	return warning("see 'ringmaster status'", "%s", o.FailureTolerance)
-}
-
-func (d *doctor) checkAnswers(ctx context.Context) Finding {
-	silent := map[string]*apitypes.MemberStatus{}
-	for _, m := range d.Members() {
-		if d.Views[m.NodeID] == nil && m.APIAddress != "" {
-			silent[m.APIAddress] = m
-		}
-	}
-	if len(silent) == 0 {
-		return passed("%d of %s", len(d.Members()), term.Quantity(len(d.Members()), "member"))
-	}
-	var findings []Finding
-	results := dialAll(ctx, slices.Sorted(maps.Keys(silent)))
-	for address, m := range silent {
-		err := results[address]
-		if err == nil {
-			err = fmt.Errorf("accepts connections but does not answer within %v", nodeapi.PeerTimeout)
-		}
-		findings = append(findings, failure("start "+m.Name+", or open its client port in firewalls", "%s (%s): %v", m.Name, address, err))
-	}
-	listing.Sort(findings, func(a, b Finding) int { return cmp.Compare(a.Detail, b.Detail) })
-	return worst(findings)
-}
-
-// checkPorts connects to one port of each member.
-func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.MemberStatus) string) Finding {
-	var addresses []string
-	var findings []Finding
-	for _, m := range d.Members() {
-		switch address := of(m); {
-		case address == "":
-		case nodehttp.IsLoopback(address) && !nodehttp.IsLoopback(d.Client.Remote.Addrs[0]):
-			findings = append(findings,
-				failure("restart "+m.Name+" with --advertise HOST", "%s advertises %s, which no other machine can reach", m.Name, address))
-		default:
-			addresses = append(addresses, address)
-		}
-	}
-	results := dialAll(ctx, addresses)
-	for _, m := range d.Members() {
-		if err := results[of(m)]; err != nil {
-			findings = append(findings,
-				failure(fmt.Sprintf("start %s, or open its %s in firewalls", m.Name, port), "%s (%s): %v", m.Name, of(m), err))
-		}
-	}
-	return worstOr(findings, passed("reachable from this machine: %s", strings.Join(addresses, ", ")))
 }
 
 func (d *doctor) checkLinks(context.Context) Finding {
@@ -230,32 +182,6 @@ func (d *doctor) checkEqualSettings(context.Context) Finding {
 			return term.ShortDuration((time.Duration(s.ReplaceAfterMillis) * time.Millisecond).String())
 		}),
 	})
-}
-
-func (d *doctor) checkServed(ctx context.Context) Finding {
-	if d.Client.Scheme() != "https" {
-		return skipped("the client port has no TLS")
-	}
-	var findings []Finding
-	for _, m := range d.Members() {
-		if d.Views[m.NodeID] == nil {
-			continue
-		}
-		cert, err := d.served(ctx, m.APIAddress)
-		if err != nil {
-			findings = append(findings, failure("see 'ringmaster certs --help'", "%s: %v", m.Name, err))
-			continue
-		}
-		findings = append(findings, expiryFinding(m.Name+"'s certificate", cert))
-	}
-	for _, s := range d.ByName() {
-		for _, c := range s.Certificates {
-			if c.Certificate == apitypes.PublicCertificate && c.Warning != "" {
-				findings = append(findings, warning("", "%s", c.Warning))
-			}
-		}
-	}
-	return worst(findings)
 }
 
 func (d *doctor) checkAccess(context.Context) Finding {

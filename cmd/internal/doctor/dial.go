@@ -7,34 +7,36 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
-// dialAll connects to addresses concurrently, closes the connections, and returns the errors.
+// dial connects to an address, and closes the connection.
+func dial(ctx context.Context, address string) error {
+	conn, err := (&net.Dialer{Timeout: nodeapi.PeerTimeout}).DialContext(ctx, "tcp", address)
+	if err == nil {
+		conn.Close()
+	}
+	return plainDial(err)
+}
+
+// dialAll is dial for several addresses at the same time.
 func dialAll(ctx context.Context, addresses []string) map[string]error {
-	type result struct {
-		address string
-		err     error
-	}
-	results := make(chan result, len(addresses))
-	dialer := net.Dialer{Timeout: nodeapi.PeerTimeout}
-	for _, address := range addresses {
-		go func() {
-			conn, err := dialer.DialContext(ctx, "tcp", address)
-			if err == nil {
-				conn.Close()
-			}
-			results <- result{address, plainDial(err)}
-		}()
-	}
 	all := map[string]error{}
-	for range addresses {
-		r := <-results
-		all[r.address] = r.err
+	var mu sync.Mutex
+	var dialing sync.WaitGroup
+	for _, address := range addresses {
+		dialing.Go(func() {
+			err := dial(ctx, address)
+			mu.Lock()
+			defer mu.Unlock()
+			all[address] = err
+		})
 	}
+	dialing.Wait()
 	return all
 }
 

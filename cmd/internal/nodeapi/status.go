@@ -72,6 +72,13 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 	return views
 }
 
+// Relayed reports whether this machine reaches a member only through another node.
+func (c *Client) Relayed(ctx context.Context, m *apitypes.MemberStatus) bool {
+	ctx, cancel := context.WithTimeout(ctx, PeerTimeout)
+	defer cancel()
+	return c.nodes().Relayed(ctx, nodehttp.AddressOf(m))
+}
+
 // StatusOf returns the status of one node, or nil if it does not answer.
 func (c *Client) StatusOf(ctx context.Context, addr string) *apitypes.Status {
 	return GetFrom[apitypes.Status](ctx, c, addr, "/v1/status")

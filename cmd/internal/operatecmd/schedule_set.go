@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
@@ -115,7 +116,7 @@ func (f *setFlags) set(ctx context.Context, env *cli.Env, client *nodeapi.Client
 		m.Schedule = *before.Schedule
 	}
 	if len(args) > 0 {
-		m.Location = resolve(args[0], client.Remote.Addrs)
+		m.Location = resolve(ctx, client, args[0])
 	}
 	if err := f.apply(&m.Schedule); err != nil {
 		return nil, err
@@ -186,13 +187,22 @@ func (f *setFlags) apply(s *backups.Schedule) error {
 }
 
 // resolve makes a relative path absolute if the nodes run on this machine. Other nodes reject it.
-func resolve(location string, addrs []string) string {
-	elsewhere := slices.ContainsFunc(addrs, func(a string) bool { return !nodehttp.IsLoopback(a) })
+func resolve(ctx context.Context, client *nodeapi.Client, location string) string {
+	elsewhere := slices.ContainsFunc(client.Remote.Addrs, func(a string) bool { return !nodehttp.IsLoopback(a) })
 	if elsewhere || strings.TrimSpace(location) == "" || backups.IsRemote(location) || backups.Check(location) != nil {
+		return location
+	}
+	if filepath.IsAbs(location) || isForwarded(ctx, client) {
 		return location
 	}
 	if abs, err := filepath.Abs(location); err == nil {
 		return abs
 	}
 	return location
+}
+
+// isForwarded reports whether the given address only leads to another machine or container: its node is not at its own address.
+func isForwarded(ctx context.Context, client *nodeapi.Client) bool {
+	view, _ := nodeapi.Get[apitypes.MembersView](ctx, client, "/v1/members") // the next request reports an error
+	return slices.ContainsFunc(view.Members, func(m apitypes.MemberStatus) bool { return m.Self && client.Relayed(ctx, &m) })
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // keyringChange is a command that changes the gossip keys.
@@ -125,6 +127,9 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 	defer c.Close()
 	request := &keyring.Request{Key: strings.TrimSpace(key), Force: k.force}
 	result := keyringResult{}
+	if k.change == keyring.Add && gossip.IsKeyID(request.Key) {
+		c = atOwnerOfKey(ctx, c, strings.ToLower(request.Key))
+	}
 	result.View, err = nodeapi.Post[keyring.View](ctx, c, keyring.Path+"/"+k.change, request)
 	if err != nil {
 		return err
@@ -145,6 +150,20 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 		k.env.Say("If new nodes start with a cluster secret, print the current one on a node: %s", certdir.PrintSecret)
 	}
 	return err
+}
+
+// atOwnerOfKey returns a client of a member that has a key, because only such a member can pass it on. Without one, it returns c,
+// whose node explains what is wrong.
+func atOwnerOfKey(ctx context.Context, c *nodeapi.Client, id string) *nodeapi.Client {
+	keys, _ := nodeapi.Get[keyring.View](ctx, c, keyring.Path)
+	members, _ := nodeapi.Get[apitypes.MembersView](ctx, c, "/v1/members")
+	for _, m := range members.Members {
+		owns := func(k keyring.Member) bool { return k.NodeID == m.NodeID && slices.Contains(k.Keys, id) }
+		if address := nodehttp.AddressOf(&m); slices.ContainsFunc(keys.Members, owns) && c.StatusOf(ctx, address) != nil {
+			return c.At(address)
+		}
+	}
+	return c
 }
 
 func keyIDs(v *keyring.View) []string {

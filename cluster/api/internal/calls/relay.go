@@ -35,8 +35,8 @@ const (
 
 // Tunnels connects to the API of other nodes.
 type Tunnels interface {
-	// Open connects to a node, and presents no credentials to its API. The error names the node, and wraps
-	// [errors.ErrUnsupported] if no later attempt can succeed.
+	// Open connects to a node, and presents no credentials to its API. The error wraps [errors.ErrUnsupported] if the node
+	// may be up, but cannot take relayed requests.
 	Open(ctx context.Context, nodeID string) (conn net.Conn, name string, err error)
 }
 
