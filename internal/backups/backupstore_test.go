@@ -491,3 +491,17 @@ func TestUnreadableBackupHidesNoOther(t *testing.T) {
 	check(t, Delete(t.Context(), s.Location("shop/old")))
 	wantStates(t, s.Location("shop"), "new:complete")
 }
+
+// A crash just before the rename leaves all files under the temporary name.
+func TestUnpublishedBackupDoesNotOpen(t *testing.T) {
+	for _, suffix := range []string{"", tarSuffix} {
+		dir := t.TempDir()
+		name := filepath.Join(dir, "b"+suffix)
+		left := filepath.Join(dir, "b"+partialInfix+"1"+suffix)
+		write(t, name, 1, "first")
+		check(t, os.Rename(name, left))
+		wantStates(t, dir, "b:incomplete")
+		_, err := read(t, left)
+		wantError(t, err, "is incomplete")
+	}
+}

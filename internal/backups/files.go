@@ -35,6 +35,10 @@ func Open(ctx context.Context, location string, identities []string) (*Files, er
 	if err != nil {
 		return nil, err
 	}
+	if p.unfinished() {
+		done()
+		return nil, fmt.Errorf("the backup %s is incomplete: it was interrupted, or is still being written", location)
+	}
 	s, err := scan(ctx, p, bucket)
 	if err != nil {
 		done()

@@ -166,7 +166,7 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		return nil, err
 	}
 	defer s.close()
-	unfinished := !p.remote() && !s.modified.IsZero() && temporary.MatchString(p.name())
+	unfinished := p.unfinished() && !s.modified.IsZero()
 	if !s.isBackup() && !unfinished && (begun.IsZero() || s.foreign != nil) {
 		return nil, ctx.Err()
 	}

@@ -139,3 +139,6 @@ func connect(location string) (p place, bucket *s3.Bucket, done func(), err erro
 	}
 	return p, bucket, bucket.Close, nil
 }
+
+// unfinished reports whether the place is the temporary directory or tar file of a backup. A crash can leave all files in it.
+func (p place) unfinished() bool { return !p.remote() && temporary.MatchString(p.name()) }
