@@ -76,14 +76,7 @@ func TestLife(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("it reads the resources of processes as Linux reports them")
 	}
-	seed := rand.Uint64N(1_000_000)
-	if *seedFlag != "" {
-		var err error
-		seed, err = strconv.ParseUint(*seedFlag, 10, 64)
-		if err != nil {
-			t.Fatalf("-life.seed: %v", err)
-		}
-	}
+	seed := drawSeed(t)
 	t.Logf("repeat this story with: make life SEED=%d LIFE=%v SECRET=%t FIREWALL=%t", seed, *duration, *secret, *firewall)
 	if *firewall {
 		if err := raiseFirewall(t.Context()); err != nil {
@@ -282,4 +275,16 @@ func (l *life) poll(limit time.Duration, check func() error) error {
 		<-ticker.C
 		delay = min(delay*3/2, time.Second)
 	}
+}
+
+// drawSeed returns the seed of -life.seed, or a random one.
+func drawSeed(t *testing.T) uint64 {
+	if *seedFlag == "" {
+		return rand.Uint64N(1_000_000)
+	}
+	seed, err := strconv.ParseUint(*seedFlag, 10, 64)
+	if err != nil {
+		t.Fatalf("-life.seed: %v", err)
+	}
+	return seed
 }
