@@ -163,7 +163,7 @@ func (c *Config) check() error {
 	case !identityOK(c.NodeID):
 		return fmt.Errorf("NodeID %q must have 1 to %d bytes and no # or control character", c.NodeID, identityMax)
 	case !identityOK(c.Name):
-		return fmt.Errorf("Name %q must have 1 to %d bytes and no #; choose another with --name", c.Name, identityMax)
+		return fmt.Errorf("the name %q must have 1 to %d bytes and no #; choose another with --name", c.Name, identityMax)
 	case c.Bind == "":
 		return errors.New("Bind is missing")
 	}
