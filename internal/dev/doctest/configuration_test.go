@@ -18,8 +18,8 @@ const configurationTail = `
 ## Reloading
 
 On SIGHUP, a node reads its configuration file again and applies {{log-level}}. It logs the names of other changed settings, which
-need a restart. It also reloads the contents of {{certs-dir}}, {{access-file}} and {{gossip-key-file}}; the last one only if
-{{gossip-key}} is not set.
+need a restart. It also reloads the contents of {{certs-dir}}, {{public-cert}}, {{public-key}}, {{access-file}} and {{gossip-key-file}};
+the last one only if {{gossip-key}} is not set.
 
 ## Other commands
 
