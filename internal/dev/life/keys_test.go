@@ -1,6 +1,8 @@
 package life
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -62,6 +64,28 @@ func (l *life) rotateCertificates() {
 	l.updateSecret()
 	l.insist("certs", "renew", "--finish-ca", "--certs-dir", l.site.authorityDir())
 	l.updateSecret()
+	browser := &tls.Dialer{Config: l.issuePublicCertificate()}
+	for _, node := range l.site.members {
+		l.await("true: that "+node+" shows the new public certificate", func() error {
+			conn, err := browser.DialContext(l.ctx, "tcp", l.site.addressOf(node))
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
+	}
+}
+
+// issuePublicCertificate gives all nodes a certificate for browsers from a new CA, and returns a browser's configuration.
+func (l *life) issuePublicCertificate() *tls.Config {
+	authority, err := certs.Create(l.t.TempDir(), certs.Options{})
+	l.must(err)
+	pair, err := authority.Node("public", []string{"app.example"}, 0)
+	l.must(err)
+	l.must(certs.WriteFile(l.site.path("public.pem"), slices.Concat(pair.Certificate, pair.Key)))
+	browser := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: "app.example", RootCAs: x509.NewCertPool()}
+	browser.RootCAs.AppendCertsFromPEM(authority.Roots())
+	return browser
 }
 
 // grant lets a token, its ticket and a certificate call at every node, and then at none.

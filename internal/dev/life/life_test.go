@@ -182,6 +182,7 @@ func (l *life) recordState() {
 
 // found creates the cluster.
 func (l *life) found(program string, nodes int) {
+	l.issuePublicCertificate()
 	l.must(l.site.deploy(deployment{program: program, release: app.Release{Schema: 1}, partitions: 12}))
 	if l.site.allUseSecret {
 		l.storeSecret()

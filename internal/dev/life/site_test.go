@@ -108,6 +108,8 @@ func (s *site) deploy(d deployment) error {
 		return err
 	}
 	script := fmt.Sprintf("export %s='%s'\n", app.ReleaseVariable, release)
+	// Older releases ignore this variable.
+	script += fmt.Sprintf("export RINGMASTER_PUBLIC_CERT='%s'\n", s.path("public.pem"))
 	if d.name != "" {
 		script += "export RINGMASTER_RELEASE=" + d.name + "\n"
 	}
