@@ -64,7 +64,7 @@ func NewCertificateWatch(
 // clients.
 func (w *CertificateWatch) Run(ctx context.Context) {
 	if apitypes.ServerOnly(w.tls.Certificate()) {
-		w.logger.Warn("the node's certificate " + apitypes.ServerOnlyAdvice)
+		w.logger.Warn("the node's certificate does not suit a cluster", "reason", "it "+apitypes.ServerOnlyAdvice)
 	}
 	next := time.NewTicker(certificatesInterval)
 	defer next.Stop()
@@ -95,11 +95,12 @@ func (w *CertificateWatch) logExpiring(now time.Time) {
 	}
 	w.warned = now
 	for _, e := range expiring {
-		message := "certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer"
+		logger := w.logger.With("certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
 		if e.Certificate == apitypes.PublicCertificate {
-			message = "certificate expires soon; renew it at its issuer"
+			logger.Warn("certificate expires soon; renew it at its issuer")
+		} else {
+			logger.Warn("certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer")
 		}
-		w.logger.Warn(message, "certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
 	}
 }
 
