@@ -95,7 +95,8 @@ func testRelayKeepsItsCaller(t *testing.T) {
 	as := func(config *tls.Config) relayCaller {
 		return relayCaller{t: t, entry: nodes[0], target: nodes[1], tls: config}
 	}
-	admin, viewer := as(clientWithRole(t, ca, "root", access.RoleAdmin)), as(clientWithRole(t, ca, "vera", access.RoleViewer))
+	admin := as(clientWithRole(t, ca, "root", access.RoleAdmin))
+	viewer := as(clientWithRole(t, ca, "vera", access.RoleViewer))
 	nobody := as(&tls.Config{RootCAs: admin.tls.RootCAs})
 
 	viewer.want("GET /v1/status", 200, apitypes.Delivered, nodes[1].ID())

@@ -88,10 +88,14 @@ func runScripts(t *testing.T, long bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testscript.Run(t, testscript.Params{
-		Files: slices.DeleteFunc(files, func(file string) bool {
-			return slices.Contains(longScripts, strings.TrimSuffix(filepath.Base(file), ".txtar")) != long
-		}),
+	testscript.Run(t, scriptParams(t, slices.DeleteFunc(files, func(file string) bool {
+		return slices.Contains(longScripts, strings.TrimSuffix(filepath.Base(file), ".txtar")) != long
+	})))
+}
+
+func scriptParams(t *testing.T, files []string) testscript.Params {
+	return testscript.Params{
+		Files:         files,
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
 		Setup: func(e *testscript.Env) error {
 			port, release, err := machine.ClaimPorts(t.Context())
@@ -119,7 +123,7 @@ func runScripts(t *testing.T, long bool) {
 			"terminate":     terminate,
 			"unzip":         unzip,
 		},
-	})
+	}
 }
 
 // exits runs a command and expects an exit code: exits CODE COMMAND...

@@ -13,7 +13,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/examples/register"
+	"github.com/ringmaster/ringmaster/examples/room"
 )
 
 // A trip books twice and waits for an answer. Its input selects what goes wrong.
@@ -57,7 +60,7 @@ func tripWith(first string) func(*workflow.Run, *wrapperspb.StringValue) (*count
 }
 
 // trips is a program with a workflow. RELEASE selects a later one, which renames a step: "careless"
-// keeps the version, and "careful" adds one.
+// keeps the version, and "careful" adds one. "counters" adds three other kinds.
 func trips() {
 	options := []actors.Option{
 		workflow.Accept(tripAnswer),
@@ -81,6 +84,8 @@ func trips() {
 	case "careful":
 		cmd.Main(workflow.Define(trip, tripWith("train"),
 			append(options, workflow.Version(2), workflow.KeepVersion(1, tripWith("flight")))...))
+	case "counters":
+		cmd.Main(workflow.Define(trip, tripWith("flight"), options...), counter.Behavior(), register.Behavior(), room.Behavior())
 	default:
 		cmd.Main(workflow.Define(trip, tripWith("flight"), options...))
 	}

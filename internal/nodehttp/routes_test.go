@@ -83,7 +83,7 @@ func TestRoutes(t *testing.T) {
 		"another old node":             {a, oldNode("X"), "B through A", ""},
 		"another server":               {a, respond(http.StatusOK, "<html>"), "B through A", ""},
 		"a load balancer":              {a, inTurn(newNode("B", ""), a), "B through A", ""},
-		"an old entry":                 {oldNode("A"), oldNode("A"), "", "another node answers at own:1; the node at entry:1 runs a release that"},
+		"an old entry":                 {oldNode("A"), oldNode("A"), "", "entry:1 runs a release that cannot relay"},
 		"an entry that is no node":     {respond(http.StatusOK, "{}"), a, "", "is not a node"},
 		"a member that is down":        {newNode("A", apitypes.DeliveryFailed), nil, "", "the relay has failed"},
 		"a lost answer":                {newNode("A", apitypes.DeliveryUnknown), nil, "", "the relay has unknown"},

@@ -112,7 +112,8 @@ func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.
 			if unneeded {
 				level = warning
 			}
-			return level("restart "+m.Name+" with --advertise HOST", "%s advertises %s, which no other machine can reach", m.Name, address), true
+			fix := "restart " + m.Name + " with --advertise HOST"
+			return level(fix, "%s advertises %s, which no other machine can reach", m.Name, address), true
 		}
 		err := dial(ctx, address)
 		mu.Lock()
