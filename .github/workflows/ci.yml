@@ -58,4 +58,4 @@ jobs:
       - run: go test -count=1 -timeout 25m -v -run . ./internal/dev/smoke
       # These have code for each system.
       - run: go test -count=1 ./internal/files ./internal/machine
-      - run: go test -count=1 -run 'SetAside|FilesCanBeMoved' ./cluster/storage
+      - run: go test -count=1 -run 'SetAside|FilesCanBeMoved|SignalsOnWindows' ./cluster/storage ./cluster/chaos

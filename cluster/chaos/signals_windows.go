@@ -50,7 +50,7 @@ func unlessEnded(p *os.Process, err error) error {
 	const stillActive = 259
 	var code uint32
 	_ = p.WithHandle(func(handle uintptr) { _ = syscall.GetExitCodeProcess(syscall.Handle(handle), &code) })
-	if code != stillActive {
+	if err != nil && code != stillActive {
 		return os.ErrProcessDone
 	}
 	return err

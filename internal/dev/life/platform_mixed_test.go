@@ -38,6 +38,7 @@ func TestPlatformWindows(t *testing.T) {
 		{"internal/files"},
 		{"internal/machine"},
 		{"cluster/storage", "-test.run=SetAside|FilesCanBeMoved"},
+		{"cluster/chaos", "-test.run=SignalsOnWindows"}, // Wine can't run 'chaos': it loses appends to a shared file
 		{"internal/dev/smoke", "-test.run=.", "-smoke.kill", "-smoke.program=Z:" + program},
 	} {
 		tests := p.path(filepath.Base(test[0]) + ".test.exe")
@@ -46,9 +47,6 @@ func TestPlatformWindows(t *testing.T) {
 		if o.code != 0 || !strings.Contains(o.stdout, "--- PASS") {
 			t.Errorf("the tests of %s:\n%s%s", test[0], o.stdout, o.stderr)
 		}
-	}
-	for _, fault := range []string{"pause", "set-back"} {
-		t.Log(p.tool(wine, program, "chaos", "--fault", fault, "--workload=bank", "--duration=15s", "--partitions=8", "--report=-"))
 	}
 }
 
