@@ -22,7 +22,7 @@ const guestModules = "virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern
 // guestInit is the start of a guest's first process.
 const guestInit = `#!/bin/busybox sh
 /bin/busybox --install -s /bin
-mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t devtmpfs dev /dev
+mount -t proc none /proc; mount -t sysfs none /sys; mount -t devtmpfs none /dev
 for module in ` + guestModules + `; do insmod /modules/$module.ko; done
 ip link set lo up; ip link set eth0 up; ip addr add 10.0.2.15/24 dev eth0
 `

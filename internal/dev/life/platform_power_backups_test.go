@@ -138,7 +138,7 @@ func (m *powerMachine) checkRestore(kept, gone time.Time, source ...string) {
 	node := exec.CommandContext(ctx, m.program, "node", "--in-memory", "--partitions", "4", "--await-restore",
 		"--port", strconv.Itoa(m.port+guestSparePort))
 	node.Dir = m.dir
-	defer node.Wait() //nolint:errcheck // it reports the kill
+	defer node.Wait()
 	defer stop()
 	m.must(node.Start())
 	p.run("probe", "ready", "--wait", "5m")
