@@ -106,7 +106,8 @@ func (g *guest) boot(disk string) {
 		"-no-reboot", "-serial", "file:"+g.console(), "-serial", "stdio", "-nic", network,
 		// With "unsafe", a flush still empties qemu's caches. It only skips the sync of this machine's disk.
 		"-drive", disk+",if=virtio,cache=unsafe",
-		"-kernel", g.kernel, "-initrd", g.initrd, "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check")
+		"-kernel", g.kernel, "-initrd", g.initrd,
+		"-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check")
 	qemu.Stderr = os.Stderr
 	input, err := qemu.StdinPipe()
 	g.must(err)
