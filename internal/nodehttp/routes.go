@@ -220,6 +220,9 @@ func (via route) probe(ctx context.Context, c Client, address string) (confirmed
 	if e, answered := errors.AsType[*Error](err); answered && (via == direct || e.delivery == apitypes.Delivered) {
 		return e.delivery == apitypes.Delivered, nil
 	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return false, &NoAnswerError{e.Err} // the probe's URL would only confuse
+	}
 	return false, err
 }
 
