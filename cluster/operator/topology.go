@@ -28,8 +28,9 @@ type topology struct {
 func (o *Operator) topology(ctx context.Context, first int) (*topology, error) {
 	var errs []error
 	known := o.addresses()
-	for i := 0; i < len(o.addresses()); i++ {
-		address := o.addresses()[i] // one that a node has named just now
+	// A node that fails may still name further addresses, which come last.
+	for i, all := 0, known; i < len(all); i++ {
+		address := all[i]
 		if i < len(known) {
 			address = known[(i+first)%len(known)]
 		}
@@ -38,6 +39,7 @@ func (o *Operator) topology(ctx context.Context, first int) (*topology, error) {
 			return t, nil
 		}
 		errs = append(errs, err)
+		all = o.addresses()
 	}
 	return nil, fmt.Errorf("%w: %w", hostport.ErrUnreachable, errors.Join(errs...))
 }

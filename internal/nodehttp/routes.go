@@ -156,7 +156,9 @@ func (rs *Routes) find(caller context.Context, c Client, address string, tryDire
 	}
 	relays := time.NewTimer(wait)
 	defer relays.Stop()
-	var giveUp <-chan time.Time
+	giveUp := time.NewTimer(connectGrace)
+	giveUp.Stop() // until a relay finds the member down
+	defer giveUp.Stop()
 	for started := false; pending > 0 || !started; {
 		select {
 		case <-relays.C:
@@ -177,13 +179,13 @@ func (rs *Routes) find(caller context.Context, c Client, address string, tryDire
 				if !started {
 					relays.Reset(0)
 				}
-			case e != nil && e.down && giveUp == nil:
+			case e != nil && e.down:
 				relayErr = r.err
-				giveUp = time.After(connectGrace)
+				giveUp.Reset(connectGrace)
 			case relayErr == nil:
 				relayErr = r.err
 			}
-		case <-giveUp:
+		case <-giveUp.C:
 			if !connected.Load() {
 				return direct, noRoute(directErr, relayErr)
 			}
