@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
+	"github.com/ringmaster/ringmaster/cluster/internal/stoporder"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
@@ -35,6 +36,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Sampler = &turnwatch.Sampler{}
 		maps.Copy(c.Routes, (&activity.Reader{}).Routes())
 		maps.Copy(c.Routes, timeline.Routes(nil))
+		maps.Copy(c.Routes, (&stoporder.Order{}).Routes())
 		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
 		maps.Copy(c.Routes, (&autobackup.Service{}).Routes())
 		maps.Copy(c.Routes, (&devclock.Clock{}).Routes())
