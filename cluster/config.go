@@ -30,7 +30,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/machine"
-	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -422,9 +421,6 @@ func (c Config) check() error {
 	}
 	if err := c.memoryRequest().Check(); err != nil {
 		return fmt.Errorf("Memory (--memory) %w", err)
-	}
-	if err := memory.CheckLimit(); err != nil {
-		return err
 	}
 	if c.SplitBytes < splitBytesMin {
 		return fmt.Errorf("SplitBytes (--split-size) is %d bytes; it must be at least 64 MiB, because groups never merge", c.SplitBytes)

@@ -39,6 +39,15 @@ func (s *Settings) checkLimits() error {
 	return nil
 }
 
+// checkRoom refuses to create a node in a cgroup that is too small. An existing node only gets a warning: it has run there before,
+// and its cluster may need it.
+func (s *Settings) checkRoom(tooSmall error) error {
+	if tooSmall == nil || s.Dir == "" || s.hasStore() {
+		return nil
+	}
+	return exit.With(exit.Usage, tooSmall)
+}
+
 // completeLimits sets the limits that follow from other limits and from the process.
 func (s *Settings) completeLimits() {
 	s.ReplicaLimits.Watches = s.APILimits.Watches

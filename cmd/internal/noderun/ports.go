@@ -53,9 +53,13 @@ func (s *Settings) usePort() error {
 
 // hasName reports whether a flag, a certificate or an earlier start with --data-dir names the node.
 func (s *Settings) hasName() bool {
-	_, noStore := os.Stat(filepath.Join(s.Dir, storeDir))
 	secure := s.CertsDir != "" || s.JoinToken != "" || s.SecretFile != "" || os.Getenv(certdir.SecretVariable) != ""
-	return s.Name != "" || secure || (s.Dir != "" && noStore == nil)
+	return s.Name != "" || secure || s.hasStore()
+}
+
+func (s *Settings) hasStore() bool {
+	_, err := os.Stat(filepath.Join(s.Dir, storeDir))
+	return s.Dir != "" && err == nil
 }
 
 // listenOn changes the host of the addresses that no flag has set. An empty host means all.

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -90,6 +91,9 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 		return exit.Errorf(exit.Usage, "set --data-dir DIR, or --in-memory to store nothing. On a laptop, --port 7420 is enough")
 	}
 	if err := s.checkFlags(); err != nil {
+		return err
+	}
+	if err := s.checkRoom(memory.CheckLimit()); err != nil {
 		return err
 	}
 	s.Logger, err = s.Log.Logger(log)
