@@ -16,14 +16,13 @@ type Remote struct {
 	addresses []string
 	names     []string
 	// ports has the address of each node, which leads to the same node every time, even through a load balancer.
-	ports map[string]string
-	nodes nodehttp.Client
+	ports  map[string]string
+	routes nodehttp.Routes
 }
 
 // NewRemote connects to the nodes at the given addresses.
 func NewRemote(ctx context.Context, addresses []string) (*Remote, error) {
-	r := &Remote{addresses: addresses, ports: map[string]string{}, nodes: direct}
-	r.nodes.Routes = &nodehttp.Routes{Entries: addresses}
+	r := &Remote{addresses: addresses, ports: map[string]string{}, routes: nodehttp.Routes{Entries: addresses}}
 	for _, address := range addresses {
 		var status struct {
 			Name   string `json:"name"`
@@ -33,13 +32,19 @@ func NewRemote(ctx context.Context, addresses []string) (*Remote, error) {
 			return nil, err
 		}
 		address = nodehttp.MemberAddress(status.NodeID, address)
-		if err := r.nodes.Get(ctx, address, "/v1/chaos", &cluster.InjectedFaults{}); err != nil {
+		if err := r.client().Get(ctx, address, "/v1/chaos", &cluster.InjectedFaults{}); err != nil {
 			return nil, err
 		}
 		r.names = append(r.names, status.Name)
 		r.ports[status.Name] = address
 	}
 	return r, nil
+}
+
+func (r *Remote) client() nodehttp.Client {
+	c := direct
+	c.Routes = &r.routes
+	return c
 }
 
 // Nodes implements Target.
@@ -53,12 +58,12 @@ func (r *Remote) Control() Control { return nil }
 
 // Disturb implements Target.
 func (r *Remote) Disturb(ctx context.Context, node string, u cluster.InjectedFaults) error {
-	return disturbAt(ctx, r.nodes, r.ports[node], u)
+	return disturbAt(ctx, r.client(), r.ports[node], u)
 }
 
 // Ready implements Target.
 func (r *Remote) Ready(ctx context.Context, node string) bool {
-	return readyAt(ctx, r.nodes, r.ports[node])
+	return readyAt(ctx, r.client(), r.ports[node])
 }
 
 // Whole implements Target.
