@@ -50,6 +50,7 @@ func TestPlatformKubernetes(t *testing.T) {
 
 	k.ledger = &ledger{}
 	k.startSmall(image)
+	k.uninstall() // a namespace with pods takes minutes to delete
 }
 
 // A kubePromise says which calls must not fail during a step.
