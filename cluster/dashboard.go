@@ -36,7 +36,6 @@ func (p *parts) turnStats() []api.CallStats { return activity.TurnStats(p.turns)
 
 // openFeed creates the live data of the dashboard. The feed uses the server only once it has viewers.
 func (p *parts) openFeed(o *opening) {
-	o.others = api.Peers{Transport: p.trust.Transport(), Secure: p.trust.Secure()}
 	o.timeline = p.history.Timeline(p.started, p.audit, o.others.Get)
 	p.feed = overview.New(overview.Config{
 		Status: p.status.Status, Others: o.others, Chaos: p.cfg.AllowChaos, Logger: p.logger,

@@ -69,12 +69,24 @@ func testNodesServeThroughAPartialOutage(t *testing.T, ownerLost bool) {
 		t.Log(err) // some masterships have nowhere to go
 	}
 	restart(first)
-	_ = sched.Sleep(t.Context(), 15*time.Second)
-	if passes(l.Node(first), "/readyz?serving") {
-		t.Errorf("%s passes the probe after a restart during the outage", first)
+	getsCalls := func(name string) bool { return passes(l.Node(name), "/readyz?serving") }
+	for range 15 {
+		_ = sched.Sleep(t.Context(), time.Second)
+		if getsCalls(first) {
+			t.Fatalf("%s passes the probe after a restart during the outage", first)
+		}
 	}
+
+	// But restarts of all nodes must leave one that gets calls.
+	for _, name := range left {
+		if name != first {
+			_ = l.Stop(t.Context(), name) // as above
+			restart(name)
+		}
+	}
+	waitFor(t, "any node to get calls", func() bool { return slices.ContainsFunc(left, getsCalls) })
 	restart(lost...)
-	waitFor(t, first+" to get calls", func() bool { return passes(l.Node(first), "/readyz?serving") })
+	waitFor(t, first+" to get calls", func() bool { return getsCalls(first) })
 }
 
 // pairThatSparesTheOwner returns two replicas of some partition, without which the ring's own partition has a majority.

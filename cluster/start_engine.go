@@ -71,6 +71,7 @@ func (p *parts) startEngine(o *opening) error {
 		p.share = trust.NewShare(p.trust, p.self, p.members, ring.MemberByID(o.stored, p.self.GetNodeId()) == nil, p.logger)
 	}
 	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.share, p.logger)
+	o.others = api.Peers{Transport: p.trust.Transport(), Secure: p.trust.Secure()}
 	p.status = status.New(status.Config{
 		Log: p.logQueue, AuditLog: p.audit,
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter, AwaitRestore: p.cfg.AwaitRestore,
@@ -78,7 +79,7 @@ func (p *parts) startEngine(o *opening) error {
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
 		RetiredStores: func() (all, diverged []string) { return retiredStores(p.cfg.Dir) },
-		OtherClusters: &p.otherClusters, AddressAlerts: p.addressAlerts, Interrupted: p.history.Interrupted,
+		OtherClusters: &p.otherClusters, AddressAlerts: p.addressAlerts, Interrupted: p.history.Interrupted, Get: o.others.Get,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-func TestServing(t *testing.T) {
+func TestReadyForWorkingPartitions(t *testing.T) {
 	for _, test := range []struct {
 		about  string
 		change func(*apitypes.Status)
@@ -35,11 +35,8 @@ func TestServing(t *testing.T) {
 				apitypes.PartitionStatus{ID: uint64(id), Master: master, Role: apitypes.RoleSlave, Replicas: []string{"a", "b", "c"}})
 		}
 		test.change(s)
-		if got := serving(s, true); got != test.want {
+		if got := readyForWorkingPartitions(s); got != test.want {
 			t.Errorf("%s: got %t, want %t", test.about, got, test.want)
-		}
-		if serving(s, false) {
-			t.Errorf("%s: a node that must become ready first gets calls", test.about)
 		}
 	}
 }

@@ -67,6 +67,8 @@ type Config struct {
 	Backups func() (*apitypes.BackupStatus, []apitypes.Alert)
 	// RetiredStores returns the paths of data that was set aside, and those with writes that the cluster may lack. It reads the disk.
 	RetiredStores func() (all, diverged []string)
+	// Get requests JSON from another member.
+	Get func(ctx context.Context, address, path string, into any) error
 	// Failure returns the error that stopped the node, or nil.
 	Failure func() error
 }
@@ -86,6 +88,7 @@ type Reader struct {
 	// nextSample is when Tick samples the loads next.
 	nextSample time.Time
 	checks     checkPacer
+	probe      servingProbe
 }
 
 // New returns the reader of a node's status.
@@ -151,7 +154,7 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 	status.RetiredStores = retired
 	status.Alerts = append(status.Alerts, setAsideAlerts(status.Name, diverged)...)
 	status.Reasons = status.Unready()
-	status.Serving = serving(status, r.mayServeUnready())
+	status.Serving = r.serving(status)
 	status.Cluster = operator.Judge(status)
 	return status, nil
 }

@@ -213,7 +213,7 @@ func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit t
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	err := n.AwaitSafeStop(ctx, func(missing []string) {
-		t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately",
+		t.Say("%s waits up to %v (--stop-wait) for %s, or partitions would lose their majority; a second signal exits immediately",
 			n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
 	})
 	if err != nil {
