@@ -108,10 +108,10 @@ func (e *NodeError) Error() string {
 	return fmt.Sprintf("node at %s: %s", e.Address, text)
 }
 
-// rejected reports whether a node has rejected a request, so that a retry is pointless.
+// rejected reports whether a node has rejected a request or its client, so that a retry is pointless.
 func rejected(err error) bool {
 	e, ok := errors.AsType[*NodeError](err)
-	return ok && e.Problem.Rejection != nil
+	return ok && (e.Problem.Rejection != nil || e.Problem.Code == apitypes.CodeUnauthenticated || e.Problem.Code == apitypes.CodeForbidden)
 }
 
 func (o *Operator) client() nodehttp.Client {

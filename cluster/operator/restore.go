@@ -192,6 +192,8 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 		return err
 	})
 	switch {
+	case rejected(err):
+		return err
 	case err != nil && closed:
 		return fmt.Errorf("%w. The cluster is closed for this restore; reopen it with 'ringmaster restore --abort'", err)
 	case err != nil:

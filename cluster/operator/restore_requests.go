@@ -110,6 +110,8 @@ func (r *restore) send(ctx context.Context, p uint64, step *messages.RestoreStep
 	for {
 		state, err := r.sendOnce(ctx, p, step)
 		switch {
+		case rejected(err):
+			return nil, err
 		case err == nil && state.GetRefused() != "":
 			return nil, &refusedError{state.GetRefused()}
 		case err == nil && !state.GetElsewhere() && state.GetProblem() == "" && applied(step, state):
