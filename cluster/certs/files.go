@@ -156,7 +156,7 @@ func plain(text []byte) []byte {
 	text, _ = io.ReadAll(files.Text(bytes.NewReader(text))) // reading from memory cannot fail
 	lines := bytes.Split(text, []byte("\n"))
 	for i := range lines {
-		lines[i] = bytes.TrimSpace(lines[i])
+		lines[i] = bytes.TrimSpace(bytes.TrimPrefix(lines[i], []byte("\ufeff"))) // each part of a joined file may have a byte order mark
 	}
 	return append(bytes.Join(lines, []byte("\n")), '\n')
 }

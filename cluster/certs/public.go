@@ -3,10 +3,12 @@ package certs
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -32,6 +34,8 @@ func NewPublicSource(certFile, keyFile string, logger *slog.Logger) (*Source, er
 			return nil, fmt.Errorf("%s has an incomplete or damaged certificate in its chain", certFile)
 		case len(leaf.DNSNames) == 0:
 			return nil, fmt.Errorf("the certificate in %s has no DNS name (subjectAltName), so no client can ask for it", certFile)
+		case len(leaf.ExtKeyUsage) > 0 && !slices.ContainsFunc(leaf.ExtKeyUsage, suitsServers):
+			return nil, fmt.Errorf("the certificate in %s is not for servers: its extended key usage lacks serverAuth", certFile)
 		case previous != nil && valid(&previous.config.Certificates[0]) && !valid(pair):
 			return nil, fmt.Errorf("the certificate in %s is valid only from %s to %s",
 				certFile, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
@@ -39,4 +43,8 @@ func NewPublicSource(certFile, keyFile string, logger *slog.Logger) (*Source, er
 		l.config = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*pair}}
 		return l, nil
 	})
+}
+
+func suitsServers(usage x509.ExtKeyUsage) bool {
+	return usage == x509.ExtKeyUsageServerAuth || usage == x509.ExtKeyUsageAny
 }

@@ -67,10 +67,19 @@ func TestPublicCertificateFormats(t *testing.T) {
 	rsaChain, pkcs8 := publicFiles(t, rsaKey, time.Hour, "app.example")
 	expired, _ := publicFiles(t, ec, -time.Minute, "app.example")
 	nameless, _ := publicFiles(t, ec, time.Hour)
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1), DNSNames: []string{"app.example"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	forClients, err := x509.CreateCertificate(rand.Reader, template, template, ec.Public(), ec)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name, test := range map[string]struct {
 		chain, key []byte
 		problem    string
 	}{
+		"joined files":  {chain: bytes.ReplaceAll(chain, []byte("-----BEGIN"), []byte("\ufeff-----BEGIN")), key: key},
+		"for clients":   {chain: block("CERTIFICATE", forClients), key: key, problem: "lacks serverAuth"},
 		"PKCS #8":       {chain: chain, key: key},
 		"SEC 1":         {chain: chain, key: slices.Concat(block("EC PARAMETERS", []byte{0}), block("EC PRIVATE KEY", sec1))},
 		"RSA":           {chain: rsaChain, key: pkcs8},

@@ -96,7 +96,9 @@ func (w *CertificateWatch) logExpiring(now time.Time) {
 	w.warned = now
 	for _, e := range expiring {
 		logger := w.logger.With("certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
-		if e.Certificate == apitypes.PublicCertificate {
+		if e.Certificate == apitypes.PublicCertificate && now.After(e.Expires) {
+			logger.Warn("certificate has expired; renew it at its issuer")
+		} else if e.Certificate == apitypes.PublicCertificate {
 			logger.Warn("certificate expires soon; renew it at its issuer")
 		} else {
 			logger.Warn("certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer")
