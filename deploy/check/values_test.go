@@ -114,6 +114,8 @@ func TestMistakesAreRefused(t *testing.T) {
 		`image: { tag: 2.0 }`:                            "put it in quotes",
 		`image: { tag: 0123456 }`:                        "put it in quotes",
 		`image: { tag: 1234e56 }`:                        "put it in quotes",
+		`image: { repository: "a/b:1.2" }`:               "image.tag",
+		`service: { loadBalancerSourceRanges: [a] }`:     "loadBalancerSourceRanges",
 		`image: { tag: yes }`:                            "tag",
 		`env: { VERSION: 1.10 }`:                         "put it in quotes",
 		`env: { ACCOUNT: 12345678901234567890 }`:         "put it in quotes",

@@ -46,6 +46,9 @@ Takes a dict: root, the value's name, its text, and whether it is installed.
 {{- define "ringmaster.image" -}}
 {{- $installed := include "ringmaster.installed" . | fromJson -}}
 {{- $tag := include "ringmaster.text" (list "image.tag" .Values.image.tag) -}}
+{{- if and (regexMatch ":[^/]*$" .Values.image.repository) (not (regexMatch "@[a-z0-9]+$" .Values.image.repository)) -}}
+{{- fail "image.repository ends with a tag; put that in image.tag" -}}
+{{- end -}}
 {{- $image := printf "%s:%s" .Values.image.repository $tag -}}
 {{- if kindIs "float64" .Values.image.tag -}}
 {{- include "ringmaster.refuseNumber" (dict "root" . "name" "image.tag" "text" $tag "installed" (get $installed "image" | hasSuffix (print ":" $tag))) -}}
