@@ -48,7 +48,8 @@ func problemOf(response *nodehttp.Error) *ProblemError {
 	if e.Code == "" {
 		e.Code = apitypes.CodeInternal
 		e.Message = fmt.Sprintf("%s answered %s and is not a ringmaster node", response.Address, response.Status)
-		if bytes.Contains(response.Body, []byte("to an HTTPS server")) { // as net/http says it
+		// These are the words of net/http and nginx.
+		if bytes.Contains(response.Body, []byte("to an HTTPS server")) || bytes.Contains(response.Body, []byte("sent to HTTPS port")) {
 			e.Message = response.Address + " requires TLS; add --certs-dir DIR with ca.crt, client.crt and client.key, " +
 				"or --cluster-secret-file FILE"
 		}
@@ -97,6 +98,8 @@ func (r *Remote) unreached(err error) error {
 	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", r.addrsText(), NetCause(err), next)
 }
 
+const proxyAdvice = "Through a proxy that ends TLS, use a token, and a --certs-dir with the ca.crt of the proxy's certificate"
+
 // secretAdvice explains a failed connection with a cluster secret, or one that met a public certificate.
 // It is empty for other errors.
 func (r *Remote) secretAdvice(err error) string {
@@ -105,7 +108,7 @@ func (r *Remote) secretAdvice(err error) string {
 	}
 	if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && isPublic(failed) {
 		return "this name leads to a certificate for browsers; add the name to the nodes' own certificates " +
-			"(--cert-hosts with a cluster secret), or use a node's address"
+			"(--cert-hosts with a cluster secret), or use a node's address. " + proxyAdvice
 	}
 	secret, _ := r.secret() // an invalid one has failed before the connection
 	if secret == nil {
@@ -118,7 +121,7 @@ func (r *Remote) secretAdvice(err error) string {
 	case errors.Is(rejection, certdir.ErrOutdated):
 		return fmt.Sprintf("%s: %v; print a current one on a node with '%s'", secret.Source, rejection, certdir.PrintSecret)
 	case rejection != nil:
-		return fmt.Sprintf("%s: %v; correct the secret or --addr", secret.Source, rejection)
+		return fmt.Sprintf("%s: %v; correct the secret or --addr. %s", secret.Source, rejection, proxyAdvice)
 	case otherHost:
 		return "the node's certificate is not valid for this address; use one that it has, or add this one to the node's --cert-hosts"
 	case errors.Is(err, http.ErrSchemeMismatch):
@@ -136,6 +139,9 @@ func (r *Remote) secretAdvice(err error) string {
 
 // certificateAdvice explains a failed TLS handshake. It is empty for other errors.
 func (r *Remote) certificateAdvice(err error) string {
+	if err != nil && strings.Contains(err.Error(), "tls: protocol version not supported") {
+		return "commands need TLS 1.3; enable it in the proxy at this address"
+	}
 	if advice := r.secretAdvice(err); advice != "" {
 		return advice
 	}
