@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -104,21 +105,31 @@ func (p *clientPorts) await(h *machine.Host, request func(done func(error))) err
 }
 
 func (p *clientPorts) RoundTrip(r *http.Request) (*http.Response, error) {
+	// The operator may probe a relay in the background, so this must not read the simulation.
+	if strings.HasPrefix(r.URL.Path, apitypes.NodesPath) {
+		return nil, errors.New("relays are not simulated")
+	}
 	for _, h := range p.w.fleet.Hosts {
 		if h.Self.GetApiAddress() != r.URL.Host || p.reports[h] == nil {
 			continue
+		}
+		if id := r.Header.Get(apitypes.HeaderForNode); id != "" && id != h.ID {
+			return nil, errors.New("another node has this address")
 		}
 		body, err := p.serve(h, r)
 		if err != nil {
 			return nil, err
 		}
-		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(body))}, nil
+		header := http.Header{apitypes.HeaderDelivery: {apitypes.Delivered}}
+		return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(bytes.NewReader(body))}, nil
 	}
 	return nil, errors.New("connection refused")
 }
 
 func (p *clientPorts) serve(h *machine.Host, r *http.Request) ([]byte, error) {
 	switch r.URL.Path {
+	case "/healthz":
+		return nil, nil
 	case apitypes.RecoverCopiesPath:
 		return proto.Marshal(p.reports[h])
 	case turnview.PartsPath:
