@@ -20,13 +20,12 @@ import (
 // A console block shows what a user types and sees:
 //
 //	$ ringmaster status
-//	HEALTHY  3 of 3 nodes...
+//	HEALTHY  3 of 3 nodes, all 256 partitions have a master and 3 replicas   epoch 12
 //
 // A line with "$ " is a command, which continues after a "\" at its end. The lines up to the
 // next command are its expected output. Each page runs as one bash session, from top to
-// bottom. In expected output, "..." matches anything, and a line "..." matches any lines;
-// durations, sizes, times and IDs may differ. A command without expected output may print
-// anything but must succeed.
+// bottom. Expected output shows the values of a real run; output_test.go says which of them may
+// differ. A command without expected output may print anything but must succeed.
 //
 // Servers (ringmaster dev or node) run in the background until the page ends, as in another
 // terminal. The next command waits until they are ready. Commands that only read are repeated
@@ -49,6 +48,8 @@ type command struct {
 	line   int
 	text   string
 	output []string
+	// varies matches the values in output that the page declares to differ between runs.
+	varies []*regexp.Regexp
 	// edits names the file to which text applies as a diff. It is empty for other commands.
 	edits string
 }
@@ -56,6 +57,7 @@ type command struct {
 // consoleCommands finds the commands of a page.
 func consoleCommands(page, text string) []command {
 	var all []command
+	var varies []*regexp.Regexp
 	inBlock, inFile, goesOn := false, false, false
 	for n, line := range strings.Split(text, "\n") {
 		switch {
@@ -80,12 +82,13 @@ func consoleCommands(page, text string) []command {
 			inBlock = line == "```console"
 			goesOn = false
 		case !inBlock:
+			varies = append(varies, declaredToVary(line)...)
 		case goesOn:
 			last := &all[len(all)-1]
 			last.text += "\n" + line
 			goesOn = strings.HasSuffix(line, `\`)
 		case strings.HasPrefix(line, "$ "):
-			all = append(all, command{page: page, line: n + 1, text: line[2:]})
+			all = append(all, command{page: page, line: n + 1, text: line[2:], varies: varies})
 			goesOn = strings.HasSuffix(line, `\`)
 		case len(all) > 0:
 			last := &all[len(all)-1]
@@ -161,68 +164,6 @@ var looking = regexp.MustCompile(strings.Join([]string{
 }, "|"))
 
 func (c command) looks() bool { return looking.MatchString(c.stock()) }
-
-// varying matches values that differ between runs.
-var varying = regexp.MustCompile(strings.Join([]string{
-	`\b\d{4}-\d\d-\d\dT[0-9:.]+Z?`,                               // instants
-	`\b\d\d:\d\d:\d\d(\.\d+)?\b`,                                 // clock times
-	`\b\d+(\.\d+)? ?(ns|µs|ms|s|m|h|B|KiB|MiB|GiB|%)( |$|[).,])`, // figures
-	`\b[0-9A-HJKMNP-TV-Z]{26}\b`,                                 // ids
-}, "|"))
-
-// pattern turns expected output into a regular expression.
-func pattern(lines []string) *regexp.Regexp {
-	var b strings.Builder
-	b.WriteString(`^`)
-	for _, line := range lines {
-		if line == "..." {
-			b.WriteString(`(?:[^\n]*\n)*?`)
-			continue
-		}
-		rest := strings.TrimRight(line, " ")
-		for rest != "" {
-			at := varying.FindStringIndex(rest)
-			dots := strings.Index(rest, "...")
-			switch {
-			case at != nil && (dots < 0 || at[0] < dots):
-				b.WriteString(literal(rest[:at[0]]) + `[^\n]*?`)
-				rest = rest[at[1]:]
-			case dots >= 0:
-				b.WriteString(literal(rest[:dots]) + `[^\n]*?`)
-				rest = rest[dots+3:]
-			default:
-				b.WriteString(literal(rest))
-				rest = ""
-			}
-		}
-		b.WriteString(`[ \t]*\n`)
-	}
-	return regexp.MustCompile(b.String())
-}
-
-var spaces = regexp.MustCompile(`[ \t]+`)
-
-// literal matches a text with any column widths.
-func literal(text string) string {
-	return spaces.ReplaceAllString(regexp.QuoteMeta(text), `[ \t]+`)
-}
-
-// matches reports whether output starts with the expected lines and, unless it is from a
-// server, has nothing after them.
-func (c command) matches(got string) bool {
-	shown := c.output
-	for len(shown) > 0 && shown[len(shown)-1] == "" {
-		shown = shown[:len(shown)-1]
-	}
-	if len(shown) == 0 {
-		return true
-	}
-	if got != "" && !strings.HasSuffix(got, "\n") {
-		got += "\n"
-	}
-	at := pattern(shown).FindStringIndex(got)
-	return at != nil && (c.server() || shown[len(shown)-1] == "..." || strings.TrimSpace(got[at[1]:]) == "")
-}
 
 // pages returns the documents whose blocks are tested.
 func pages(t *testing.T) map[string]string {
@@ -460,33 +401,5 @@ func TestPagesAreSplitIntoSessions(t *testing.T) {
 	got := sessions("x.md", page)
 	if len(got) != 2 || len(got[0]) != 2 || len(got[1]) != 1 || got[1][0].text != "c" || got[1][0].line != 7 {
 		t.Errorf("sessions: %+v", got)
-	}
-}
-
-// The comparison of output must be able to fail.
-func TestOutputIsCompared(t *testing.T) {
-	page := "Text.\n```console\n$ a \\\n  b\nHEALTHY  3 of 3 nodes   epoch 12\nReady in 0.6 s.\n...\n{\"value\":\"1\"}\n\n$ c\n```\n$ no\n"
-	got := consoleCommands("x.md", page)
-	if len(got) != 2 || got[0].text != "a \\\n  b" || got[0].line != 3 || got[1].text != "c" {
-		t.Fatalf("commands: %+v", got)
-	}
-	good := "HEALTHY 3 of 3 nodes epoch 12\nReady in 1.25 s.\nmore\n\n{\"value\":\"1\"}"
-	for text, want := range map[string]bool{
-		good: true,
-		strings.Replace(good, "HEALTHY", "DEGRADED", 1):    false,
-		strings.Replace(good, `"1"`, `"2"`, 1):             false,
-		strings.Replace(good, "more\n", "", 1):             true,
-		strings.Replace(good, "1.25 s", "soon", 1):         true, // figures match anything
-		strings.Replace(good, "Ready in 1.25 s.\n", "", 1): false,
-		good + "\nand more\n":                              false,
-		"":                                                 false,
-	} {
-		if got[0].matches(text) != want {
-			t.Errorf("matches(%q) = %v", text, !want)
-		}
-	}
-	server := command{text: "ringmaster dev --nodes 3", output: []string{"Ready in 0.6 s. Ctrl-C stops it."}}
-	if !server.server() || !server.matches("Ready in 2.1 s. Ctrl-C stops it.\nn2 killed\n") {
-		t.Errorf("a server may print more than the page shows")
 	}
 }

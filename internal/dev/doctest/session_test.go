@@ -155,6 +155,9 @@ func (s *session) run(c command) {
 		(!c.matches(out) || code != "0") && time.Now().Before(deadline); <-tick.C {
 		code, out = s.try(c, file)
 	}
+	if testing.Verbose() {
+		s.t.Logf("%s:%d: %s\n%s", c.page, c.line, c.text, out)
+	}
 	if !c.matches(out) {
 		s.t.Fatalf("%s:%d: %s\nprinted:\n%s\nthe page shows:\n%s", c.page, c.line, c.text, out, strings.Join(c.output, "\n"))
 	} else if code != "0" {
