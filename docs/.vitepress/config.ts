@@ -48,6 +48,15 @@ function adaptCode(md: MarkdownRenderer): void {
   md.renderer.rules.code_inline = (...args) => inline!(...args).replace("<code", "<code v-pre");
 }
 
+/** Matches a figure with its range or its counterpart, and its unit, such as "133 (75–164) ms" or "30 / 114". */
+const figure = /\d[\d,.]* (?:\([\d,.]+–[\d,.]+\)|\/ \d[\d,.]*)(?: (?:%|(?:[µm]?s|[KMG]iB)\b))?/g;
+
+/** Browsers would break a figure at its spaces, and after the dash of its range. */
+function keepFiguresTogether(md: MarkdownRenderer): void {
+  const { text } = md.renderer.rules;
+  md.renderer.rules.text = (...args) => text!(...args).replace(figure, '<span class="figure">$&</span>');
+}
+
 export default defineConfig({
   title: "Ringmaster",
   description: "Actors that keep their state when machines die",
@@ -60,7 +69,7 @@ export default defineConfig({
   markdown: {
     anchor: { slugify },
     attrs: { disable: true }, // braces are text on GitHub
-    config: (md) => md.use(adaptLinks).use(adaptCode),
+    config: (md) => md.use(adaptLinks).use(adaptCode).use(keepFiguresTogether),
   },
   themeConfig: {
     sidebar: sidebar(),
