@@ -129,9 +129,9 @@ func benchmarkStructuredStates(b *testing.B, add, change func(*statepb.Inventory
 }
 
 // dialOneNode starts a node with a disk, and returns a client.
-func dialOneNode(b *testing.B, behavior *actors.Behavior) *client.Client {
+func dialOneNode(b *testing.B, behaviors ...*actors.Behavior) *client.Client {
 	cfg := testConfig(b)
-	cfg.Behaviors = []*actors.Behavior{behavior}
+	cfg.Behaviors = behaviors
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	cfg.Partitions = DefaultPartitions
 	cfg.Dir = b.TempDir()

@@ -18,8 +18,8 @@ import (
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
-// Before 'go build' compiles anything, it loads and hashes all 900 packages of a program, which takes a third of a
-// reload. So the watcher asks 'go list' once for the compiled packages. After an edit within existing files, it runs
+// Before 'go build' compiles anything, it loads and hashes all 900 packages of a program, which takes a quarter of a
+// rebuild. So the watcher asks 'go list' once for the compiled packages. After an edit within existing files, it runs
 // the compiler on the affected packages, and then the linker. After any other change, it asks 'go list' again. If a
 // step fails, 'go build' takes over, and reports the error.
 
