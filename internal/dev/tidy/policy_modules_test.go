@@ -316,22 +316,3 @@ const (
 	programModulesMax  = 96
 	programPackagesMax = 410
 )
-
-// testPackagesMax limits the packages that are compiled only for the tests of one package.
-const testPackagesMax = 12
-
-// costlyTypes lead to many methods of generic types. The compiler compiles all of them in each package that reaches such
-// a type, even through an unexported field or method, or through an inlined call. An interface ends that path.
-var costlyTypes = []struct {
-	name string
-	// symbol is part of the name of one such method.
-	symbol string
-	// folders may reach the type.
-	folders []string
-}{
-	{
-		"pebble.DB", "pebble/v2/internal/manifest.(*node[",
-		[]string{"cluster", "cluster/storage/...", "internal/pebblebatch", "internal/pointintime", "internal/dev/..."},
-	},
-	{"minio.Core", "minio-go/v7/pkg/kvcache.(*Cache[", []string{"internal/s3", "internal/dev/..."}},
-}
