@@ -41,16 +41,12 @@ type Bucket struct {
 	name     string
 	settings *settings
 	keys     *credentials.Credentials
-	// client is replaced when the store names the bucket's region. See clientOf.
-	client    atomic.Value
+	// client is replaced when the store names the bucket's region.
+	client    atomic.Pointer[minio.Core]
 	transport *http.Transport
 	// answered is set once a request has succeeded.
 	answered atomic.Bool
 }
-
-// clientOf returns the current client. If a field or a method had this type, every package that reaches a Bucket would
-// compile 250 functions for it.
-func clientOf(b *Bucket) *minio.Core { return b.client.Load().(*minio.Core) }
 
 // CheckBucket returns an error if name is not a valid bucket name.
 func CheckBucket(name string) error {
@@ -158,7 +154,7 @@ type Object struct {
 func (b *Bucket) List(ctx context.Context, prefix string) (objects []Object, folders []string, err error) {
 	err = b.retry(ctx, "list "+b.url(prefix), func() error {
 		objects, folders = nil, nil
-		for o := range clientOf(b).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
+		for o := range b.client.Load().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 			switch {
 			case o.Err != nil:
 				return o.Err
@@ -177,7 +173,7 @@ func (b *Bucket) List(ctx context.Context, prefix string) (objects []Object, fol
 // Remove deletes an object if it exists.
 func (b *Bucket) Remove(ctx context.Context, key string) error {
 	return b.retry(ctx, "delete "+b.url(key), func() error {
-		return ignore(clientOf(b).RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}), minio.NoSuchKey)
+		return ignore(b.client.Load().RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}), minio.NoSuchKey)
 	})
 }
 
@@ -196,7 +192,7 @@ func (b *Bucket) ListPending(ctx context.Context, prefix string) ([]Pending, err
 	for more := true; more; more = page.IsTruncated && len(page.Uploads) > 0 {
 		key, id := page.NextKeyMarker, page.NextUploadIDMarker
 		err := b.retry(ctx, "list the uploads in "+b.url(prefix), func() (err error) {
-			page, err = clientOf(b).ListMultipartUploads(ctx, b.name, prefix, key, id, "", 1000)
+			page, err = b.client.Load().ListMultipartUploads(ctx, b.name, prefix, key, id, "", 1000)
 			return ignore(err, minio.AccessDenied, minio.NotImplemented, minio.NoSuchUpload)
 		})
 		if err != nil {
@@ -214,7 +210,7 @@ func (b *Bucket) ListPending(ctx context.Context, prefix string) ([]Pending, err
 // Abort deletes the parts of an upload if it exists.
 func (b *Bucket) Abort(ctx context.Context, p Pending) error {
 	return b.retry(ctx, "abort the upload of "+b.url(p.Key), func() error {
-		return ignore(clientOf(b).AbortMultipartUpload(ctx, b.name, p.Key, p.id), minio.NoSuchUpload)
+		return ignore(b.client.Load().AbortMultipartUpload(ctx, b.name, p.Key, p.id), minio.NoSuchUpload)
 	})
 }
 

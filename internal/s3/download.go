@@ -62,7 +62,7 @@ func (d *download) request() error {
 	if d.at > 0 || d.end < d.object.Size {
 		options.Set("Range", fmt.Sprintf("bytes=%d-%d", d.at, d.end-1))
 	}
-	body, info, _, err := clientOf(d.bucket).GetObject(d.ctx, d.bucket.name, d.object.Key, options)
+	body, info, _, err := d.bucket.client.Load().GetObject(d.ctx, d.bucket.name, d.object.Key, options)
 	if err != nil {
 		return err
 	}

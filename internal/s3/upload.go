@@ -34,7 +34,7 @@ func (s *settings) partSize(index int) int {
 func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {
 	md5Sum, sha256Sum := checksums(content)
 	return b.retry(ctx, "write "+b.url(key), func() error {
-		_, err := clientOf(b).PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), md5Sum, sha256Sum,
+		_, err := b.client.Load().PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), md5Sum, sha256Sum,
 			// That is, not in signed chunks.
 			minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption, DisableContentSha256: true})
 		return err
@@ -97,13 +97,13 @@ func (u *Upload) sendPart() error {
 	return b.retry(u.ctx, what, func() (err error) {
 		if u.id == "" {
 			options := minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption}
-			u.id, err = clientOf(b).NewMultipartUpload(u.ctx, b.name, u.key, options)
+			u.id, err = b.client.Load().NewMultipartUpload(u.ctx, b.name, u.key, options)
 			if err != nil {
 				return err
 			}
 		}
 		number := len(u.parts) + 1
-		part, err := clientOf(b).PutObjectPart(u.ctx, b.name, u.key, u.id, number, bytes.NewReader(u.buffer), int64(len(u.buffer)),
+		part, err := b.client.Load().PutObjectPart(u.ctx, b.name, u.key, u.id, number, bytes.NewReader(u.buffer), int64(len(u.buffer)),
 			minio.PutObjectPartOptions{Md5Base64: md5Sum, Sha256Hex: sha256Sum, DisableContentSha256: true})
 		if err != nil {
 			return err
@@ -128,7 +128,7 @@ func (u *Upload) Complete() error {
 	attempts := 0
 	err := b.retry(u.ctx, "write "+b.url(u.key), func() error {
 		attempts++
-		_, err := clientOf(b).CompleteMultipartUpload(u.ctx, b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
+		_, err := b.client.Load().CompleteMultipartUpload(u.ctx, b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
 		return err
 	})
 	if e, ok := errors.AsType[*Error](err); ok && e.Cause == Gone && attempts > 1 {
