@@ -37,7 +37,7 @@ func (t *turn) reconcile() {
 
 // confirmWatcher takes a restated watch, and sends the notice that the watcher lacks.
 func (t *turn) confirmWatcher(r *messages.Relation) {
-	known := hasRelation(t, watchers, r)
+	known := t.hasRelation(watchers, r)
 	if !t.storeWatcher(r) {
 		return
 	}
@@ -51,7 +51,7 @@ func (t *turn) confirmWatcher(r *messages.Relation) {
 
 // answerWatchProbe tells a watched actor if its watch has ended.
 func (t *turn) answerWatchProbe(r *messages.Relation) {
-	if !hasRelation(t, watched, r) {
+	if !t.hasRelation(watched, r) {
 		t.addSend(t.sendAbout(r, t.from, protocol.UnwatchMethod))
 	}
 }

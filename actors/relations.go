@@ -23,8 +23,7 @@ const (
 	WatchersMax = 1000
 )
 
-// relations is a bucket of relations. No method of turn takes one, or every package that reaches a turn would compile
-// the methods of Bucket again.
+// relations is a bucket of relations.
 type relations = Bucket[*messages.Relation]
 
 var (
@@ -37,8 +36,8 @@ var (
 // defineRelationMethods adds the commands that maintain relations. [Behavior.Methods] omits them.
 func (b *Behavior) defineRelationMethods() {
 	defineOwn(b, protocol.WatchMethod, (*turn).addWatcher)
-	defineOwn(b, protocol.UnwatchMethod, func(t *turn, r *messages.Relation) { removeFromSender(t, watchers, r) })
-	defineOwn(b, protocol.WatchEndedMethod, func(t *turn, r *messages.Relation) { removeFromSender(t, watched, r) })
+	defineOwn(b, protocol.UnwatchMethod, func(t *turn, r *messages.Relation) { t.removeFromSender(watchers, r) })
+	defineOwn(b, protocol.WatchEndedMethod, func(t *turn, r *messages.Relation) { t.removeFromSender(watched, r) })
 	defineOwn(b, protocol.FailingMethod, (*turn).takeVerdict)
 	defineOwn(b, protocol.ProbeMethod, (*turn).answerProbe)
 	defineOwn(b, protocol.ReconcileMethod, func(t *turn, _ *messages.Relation) { t.reconcile() })
@@ -124,7 +123,7 @@ func (t *turn) finishRelations() {
 }
 
 // relate stores the actor's own end of a relation, and reports whether it is new. An existing relation keeps its ID.
-func relate(t *turn, bucket relations, key string, to method) (r *messages.Relation, isNew bool) {
+func (t *turn) relate(bucket relations, key string, to method) (r *messages.Relation, isNew bool) {
 	if to.kind != t.actor.Kind {
 		t.fail("%s.%s is not a command of %s; only the actor's own commands can take its messages and notices", to.kind, to.name, t.actor)
 	}
@@ -134,7 +133,7 @@ func relate(t *turn, bucket relations, key string, to method) (r *messages.Relat
 	p := t.addMessage(len(key))
 	r, found := bucket.Get(t, key)
 	if !found {
-		if countRelation(t, bucket, 1).GetOwn() > RelationsMax {
+		if t.countRelation(bucket, 1).GetOwn() > RelationsMax {
 			t.fail("%s would have more than %d topics and watches", t.actor, RelationsMax)
 		}
 		r = &messages.Relation{Id: uint32(t.seed) + uint32(p.bytes)} // Rand would change the handler's numbers
@@ -148,25 +147,25 @@ func relate(t *turn, bucket relations, key string, to method) (r *messages.Relat
 }
 
 // unrelate removes a relation, and returns it; nil if there is none.
-func unrelate(t *turn, bucket relations, key string) *messages.Relation {
+func (t *turn) unrelate(bucket relations, key string) *messages.Relation {
 	r, found := bucket.Get(t, key)
 	if found {
 		t.setEntry(entry{bucket.name, key}, write{deleted: true})
-		countRelation(t, bucket, -1)
+		t.countRelation(bucket, -1)
 	}
 	return r
 }
 
 // hasRelation reports whether the actor has a relation with the turn's sender.
-func hasRelation(t *turn, bucket relations, r *messages.Relation) bool {
+func (t *turn) hasRelation(bucket relations, r *messages.Relation) bool {
 	own, found := bucket.Get(t, t.from.String())
 	return found && own.GetId() == r.GetId()
 }
 
 // removeFromSender removes the relation with the turn's sender, unless it was replaced or renewed.
-func removeFromSender(t *turn, bucket relations, ended *messages.Relation) {
+func (t *turn) removeFromSender(bucket relations, ended *messages.Relation) {
 	if r, found := bucket.Get(t, t.from.String()); found && r.GetId() == ended.GetId() && r.GetRenewals() <= ended.GetRenewals() {
-		unrelate(t, bucket, t.from.String())
+		t.unrelate(bucket, t.from.String())
 	}
 }
 
@@ -178,7 +177,7 @@ func (t *turn) counts() *messages.RelationCounts {
 }
 
 // countRelation notes that a bucket has gained or lost an entry.
-func countRelation(t *turn, bucket relations, change int32) *messages.RelationCounts {
+func (t *turn) countRelation(bucket relations, change int32) *messages.RelationCounts {
 	counts := t.counts()
 	if bucket == watchers {
 		counts.Watchers += change

@@ -54,7 +54,7 @@ func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 	var none M
 	kind, name := command.takes(none)
 	t.activation.subscription = knownSubscription{}
-	if r, isNew := relate(t, topics, c.name, method{kind, name, false}); isNew { // a new command for an old ID may not commit
+	if r, isNew := t.relate(topics, c.name, method{kind, name, false}); isNew { // a new command for an old ID may not commit
 		t.activation.subscription = knownSubscription{c.name, r}
 	}
 	if p := t.effects; !slices.Contains(p.subscribed, c.name) {
@@ -66,7 +66,7 @@ func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 func (c Topic[M]) Unsubscribe(tx Turn) {
 	t := c.inTurn(tx, "Unsubscribe")
 	t.activation.subscription = knownSubscription{}
-	if r := unrelate(t, topics, c.name); r != nil {
+	if r := t.unrelate(topics, c.name); r != nil {
 		t.addMessage(len(c.name))
 		t.addSend(t.sendAbout(r, topicActor(c.name), protocol.TopicUnsubscribe))
 	}

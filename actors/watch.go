@@ -52,7 +52,7 @@ func (t *turn) Watch(actor ActorID, command Taker[*Notice]) {
 		t.fail("watch of %.100q: %s", actor.String(), textOf(err))
 	}
 	kind, name := command.takes(nil)
-	r, _ := relate(t, watched, actor.String(), method{kind, name, false})
+	r, _ := t.relate(watched, actor.String(), method{kind, name, false})
 	t.addSend(t.sendAbout(r, actor, protocol.WatchMethod))
 }
 
@@ -67,7 +67,7 @@ func (t *turn) renewWatch(r *messages.Relation) {
 // Unwatch ends a watch, if there is one. No further notice of it runs, even one that is on its way.
 func (t *turn) Unwatch(actor ActorID) {
 	t.check("Unwatch")
-	if r := unrelate(t, watched, actor.String()); r != nil {
+	if r := t.unrelate(watched, actor.String()); r != nil {
 		t.addMessage(len(actor.Key))
 		t.addSend(t.sendAbout(r, actor, protocol.UnwatchMethod))
 	}
@@ -140,7 +140,7 @@ func (t *turn) endWatch(r *messages.Relation, n *Notice) {
 	if n.GetCause() == causeNotFound {
 		n.Cause = cmp.Or(r.GetOutdatedCause(), causeNotFound)
 	}
-	unrelate(t, watched, t.from.String())
+	t.unrelate(watched, t.from.String())
 	// A repeated Watch may have reached a new actor with the same key.
 	if r.GetRepeated() && n.GetCause() != causeErased { // a send would log the erased key again
 		t.addSend(t.sendAbout(r, t.from, protocol.UnwatchMethod))
@@ -149,7 +149,7 @@ func (t *turn) endWatch(r *messages.Relation, n *Notice) {
 
 // addWatcher takes a watch at the watched actor.
 func (t *turn) addWatcher(r *messages.Relation) {
-	known := hasRelation(t, watchers, r)
+	known := t.hasRelation(watchers, r)
 	if !t.storeWatcher(r) || known { // a known watcher has already been sent any Failing
 		return
 	}
@@ -171,7 +171,7 @@ func (t *turn) storeWatcher(r *messages.Relation) bool {
 		t.notify(t.from, r, &Notice{Change: Refused, Cause: fmt.Sprintf("it already has %d watchers", WatchersMax)})
 		return false
 	case !found:
-		countRelation(t, watchers, 1)
+		t.countRelation(watchers, 1)
 	}
 	t.putOwn(watchers.name, t.from.String(), r)
 	t.activation.exists = true // an actor that had only tasks is stored now, and its deletion must notify
