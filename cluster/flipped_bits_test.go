@@ -107,10 +107,10 @@ func (b *bitFlips) flip(node int) string {
 func (b *bitFlips) damage() map[string]bool {
 	all := map[string]bool{}
 	for i, n := range b.Nodes() {
-		if err := n.store.(*storage.Store).Err(); err != nil {
+		if err := n.store.Err(); err != nil {
 			b.t.Fatal(err)
 		}
-		for _, d := range n.store.(*storage.Store).Damage() {
+		for _, d := range n.store.Damage() {
 			all[fmt.Sprintf("n%d %q %s", i+1, d.From, d.Cause)] = true
 		}
 	}

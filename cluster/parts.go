@@ -12,7 +12,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
@@ -59,7 +58,7 @@ type parts struct {
 	logQueue *logqueue.Queue
 
 	record  *record.Writer // nil outside chaos runs
-	store   nodeStore
+	store   *storage.Store
 	self    *messages.Member
 	members *members.Directory
 	history *events.History
@@ -107,20 +106,6 @@ type parts struct {
 	followingKeys, sharing, watchingCertificates, recordingActivity, watchingAddress *routine
 	// listener is set when all parts run, if the config has an EventListener.
 	listener atomic.Pointer[listener]
-}
-
-// nodeStore is a [storage.Store]. With that type among its parts, a Node would make every package that uses it compile
-// Pebble's generic types again.
-type nodeStore interface {
-	backend.Store
-	metrics.Store
-	node.Identities
-	UpdateIdentity(update func(*messages.Identity)) error
-	Purge(scope rows.Scope, done func())
-	Synced() uint64
-	SyncedAtStart() uint64
-	Kill() error
-	Close() error
 }
 
 // opening holds the values that one step of the start passes to later steps, and that a running node does not need.

@@ -54,7 +54,7 @@ func retiredStores(dir string) (all, diverged []string) {
 
 // replicaKeeper copies diverged replicas into a retired store. Setting the whole store aside would cost the node's other groups a vote.
 type replicaKeeper struct {
-	from   nodeStore
+	from   *storage.Store
 	dir    string
 	logger *slog.Logger
 
@@ -130,7 +130,7 @@ func (k *replicaKeeper) copyReplica(ctx context.Context, group uint64) (err erro
 	for _, s := range [][2][]byte{
 		span(rows.GroupSpan(applied.GetGeneration(), group, rows.Count(applied))), span(rows.LogSpan(group)), span(rows.MetaSpan(group)),
 	} {
-		if err := copyRows(ctx, k.from, to, s[0], s[1]); err != nil {
+		if err := k.copyRows(ctx, to, s[0], s[1]); err != nil {
 			return err
 		}
 	}
@@ -138,8 +138,7 @@ func (k *replicaKeeper) copyReplica(ctx context.Context, group uint64) (err erro
 	return nil
 }
 
-// copyRows is not a method, so that a Node does not lead to Pebble's types; see nodeStore.
-func copyRows(ctx context.Context, from nodeStore, to *storage.Engine, first, end []byte) error {
+func (k *replicaKeeper) copyRows(ctx context.Context, to *storage.Engine, first, end []byte) error {
 	var ops []rows.Op
 	size := 0
 	commit := func(durable bool) error {
@@ -147,13 +146,13 @@ func copyRows(ctx context.Context, from nodeStore, to *storage.Engine, first, en
 		ops, size = nil, 0
 		return to.Commit(batch, durable)
 	}
-	err := from.Scan(first, end, func(key, value []byte) error {
+	err := k.from.Scan(first, end, func(key, value []byte) error {
 		ops = append(ops, rows.Op{Kind: rows.Put, Key: bytes.Clone(key), Value: bytes.Clone(value)})
 		size += len(key) + len(value)
 		switch {
 		case size < keptBatchBytes:
 			return ctx.Err()
-		case from.Space().Full:
+		case k.from.Space().Full:
 			return errors.New("the disk is nearly full")
 		}
 		return commit(false)

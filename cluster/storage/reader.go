@@ -32,9 +32,9 @@ func OpenReader(cfg Config) (*Reader, error) {
 	return r, nil
 }
 
-// OpenRows is OpenReader for packages that must not compile Pebble's generic types again, as they would if it were inlined.
+// OpenRows returns the result of [OpenReader] as an interface, with the function that closes it.
 //
-//go:noinline
+// Deprecated: use OpenReader.
 func OpenRows(cfg Config) (store rows.Store, closeStore func() error, err error) {
 	r, err := OpenReader(cfg)
 	if err != nil {

@@ -11,6 +11,30 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
+func TestOpenRows(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "store")
+	s := open(t, Config{Dir: dir})
+	if _, _, err := OpenRows(Config{Dir: dir}); kindOf(err) != InUse {
+		t.Errorf("a store in use was opened: %v", err)
+	}
+	if err := s.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	// The second pass fails unless the first has released the lock.
+	for range 2 {
+		store, closeStore, err := OpenRows(Config{Dir: dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, found, err := store.Get([]byte("k1")); found || err != nil {
+			t.Errorf("Get in an empty store: found %t, %v", found, err)
+		}
+		if err := closeStore(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // TestReader reads the data of a killed node without changing it.
 func TestReader(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "store")

@@ -38,7 +38,7 @@ type cut struct {
 	logs   map[uint64]*waitingLog
 	groups []uint64
 	// store takes the waiting entries beyond memory bytes. Many wait if a node uploads a backlog after an outage.
-	store  replayStore
+	store  *scratch
 	memory int
 }
 

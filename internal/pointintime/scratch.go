@@ -24,13 +24,6 @@ const (
 	cacheBytes = 32 << 20
 )
 
-// replayStore is a scratch. With that type in a State, every package that uses one would compile Pebble's generic types again.
-type replayStore interface {
-	rows.Store
-	write(ops ...rows.Op) error
-	Close() error
-}
-
 // scratch is the temporary store of a replay.
 type scratch struct {
 	// Store is nil. A replay calls only Get and Scan, and writes by itself.

@@ -43,7 +43,7 @@ type State struct {
 	undated  []archive.Period
 	only     actors.ActorID
 	manifest *messages.BackupManifest
-	store    replayStore
+	store    *scratch
 	applied  []*messages.AppliedRow
 	// system is the system partition of the base backup. The archive lacks it, and a restore ignores it.
 	system []*messages.BackupChunk

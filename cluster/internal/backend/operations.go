@@ -15,22 +15,17 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
-
-// Store is what operations need of the node's store.
-type Store interface {
-	rows.Store
-	ClusterID() string
-}
 
 // Operations is the part of backups, restores and recoveries that runs inside a node; package
 // operator has the other part. It implements api.Operations.
 type Operations struct {
 	Self   *messages.Member
 	Engine *node.Node
-	Store  Store
+	Store  *storage.Store
 	Status *status.Reader
 	Logger *slog.Logger
 }

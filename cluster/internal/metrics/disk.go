@@ -4,10 +4,12 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringmaster/ringmaster/cluster/storage"
 )
 
 // spaceCollector exports the free space of a store. A store in memory reports zeros.
-type spaceCollector struct{ store Store }
+type spaceCollector struct{ store *storage.Store }
 
 var (
 	diskFreeDesc    = desc("disk_free_bytes", "Available space on the file system of the data directory.")

@@ -23,17 +23,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Store is the measured side of a [storage.Store].
-type Store interface {
-	Metrics() storage.Metrics
-	Pressure() float64
-	Space() storage.Space
-}
-
 // Config holds the parts of a node that are measured.
 type Config struct {
 	Self         *messages.Member
-	Store        Store
+	Store        *storage.Store
 	Links        *transport.Transport
 	Gossip       *gossip.Gossip
 	Engine       *node.Node

@@ -26,12 +26,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Store is what a status needs of a [storage.Store].
-type Store interface {
-	Identity() *messages.Identity
-	Space() storage.Space
-}
-
 // Config holds the parts of a node that a status describes.
 type Config struct {
 	// ActivityAlerts reports failing turns and slow calls.
@@ -51,7 +45,7 @@ type Config struct {
 
 	Engine        *node.Node
 	Stats         *Stats
-	Store         Store
+	Store         *storage.Store
 	Gossip        *gossip.Gossip
 	OtherClusters *OtherClusters
 	Certificates  Certificates

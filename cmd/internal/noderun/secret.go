@@ -18,7 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
 	"github.com/ringmaster/ringmaster/internal/ownaddress"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // In --data-dir, these have the node's data and the edits of its access file.
@@ -132,12 +131,12 @@ func (n *secretNode) storedName() string {
 	if cert := n.dir.NodeCertificate(); cert != nil {
 		return cert.Subject.CommonName
 	}
-	store, closeStore, err := storage.OpenRows(storage.Config{Dir: filepath.Join(n.cfg.Dir, storeDir)})
+	store, err := storage.OpenReader(storage.Config{Dir: filepath.Join(n.cfg.Dir, storeDir)})
 	if err != nil {
 		return "" // the node is new, or its start reports the problem
 	}
-	name := store.(interface{ Identity() *messages.Identity }).Identity().GetName()
-	_ = closeStore() // it was only read
+	name := store.Identity().GetName()
+	_ = store.Close() // it was only read
 	return name
 }
 

@@ -38,11 +38,11 @@ func (e *export) readStore(ctx context.Context, data *actordata.KindCopy) (types
 	if err != nil {
 		return nil, "", err
 	}
-	store, closeStore, err := storage.OpenRows(storage.Config{Dir: e.backup, Logger: slog.New(slog.DiscardHandler)})
+	store, err := storage.OpenReader(storage.Config{Dir: e.backup, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, "", err
 	}
-	defer func() { err = errors.Join(err, closeStore()) }()
+	defer func() { err = errors.Join(err, store.Close()) }()
 	progress := showReading(e.env, data)
 	c := &storeCopy{from: store, to: data, copied: map[uint64]bool{}}
 	err = c.addAll(ctx)
