@@ -26,6 +26,8 @@ const (
 
 // Behavior is a kind of actor: the message type of its state, and its methods. It is immutable
 // after [Define].
+//
+// Programs can call [Behavior.Kind], [Behavior.Version] and [Behavior.State]. Its other methods are for the engine.
 type Behavior struct {
 	kind    string
 	version uint64

@@ -22,6 +22,8 @@ type Client interface {
 }
 
 // Invocation is one call, untyped.
+//
+// Programs use its fields. Its methods are for the engine.
 type Invocation struct {
 	Actor  ActorID
 	Method string
@@ -149,6 +151,8 @@ type Directory interface {
 }
 
 // ListQuery selects one page of a list.
+//
+// Programs use its fields. Its methods are for the engine.
 type ListQuery struct {
 	Kind string
 	// Prefix selects the keys that start with it. An empty prefix selects all.
@@ -311,6 +315,8 @@ func Watch(ctx context.Context, d Directory, kind, key string, from Position) it
 
 // Request identifies a request whose outcome is unknown; see [Error.Request]. It can be stored,
 // and any client can ask for its outcome later; see [Command.Outcome].
+//
+// Programs use its fields. Its methods are for the engine.
 type Request struct {
 	Kind   string `json:"kind"`
 	Key    string `json:"key"`

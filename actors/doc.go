@@ -4,7 +4,46 @@
 // nodes replicates its state and runs the actor on one node. Actors need not be created: each key
 // starts with the empty state.
 //
-// This overview ends with a list of the names that programs need. The others are for the engine.
+// # Names for programs
+//
+// A first program needs only the first five groups, and the next section shows how they fit together. Names that only
+// the engine uses are listed apart, under "Names for the engine".
+//
+//   - Declare methods: [NewCommand], [NewInternalCommand], [NewQuery], [Command], [Query].
+//   - Define a behavior: [Define], [On], [Read], [Behavior], [Option].
+//   - Write handlers: [Tx], [View], [Reject], [ActorID], [Caller], [Turn], [Reader].
+//   - Call actors: [Client], [CommandOption], [Idempotent], [WithReceipt], [Receipt], [QueryOption], [MaxLag],
+//     [WithReadInfo], [ReadInfo].
+//   - Handle errors: [Error], [Code], [CodeOf], [CodeName], [RejectionOf], [Request], [ErrDiskFull].
+//   - Store growing data: [NewBucket], [Bucket], [OrderedKey], [KeyNumber].
+//   - Send to other actors: [SendOption], [Atomic], [ReplyTo], [IfRejected], [CorrelationID].
+//   - Read other actors: [Answer], [ReadTogether], [BoundQuery], [AnyQuery].
+//   - Set timers: [In], [At], [Every], [Cron], [Named], [Schedule].
+//   - Handle missed timers: [OnDowntime], [DowntimePolicy], [FireOnce], [Skip], [All], [AtMost].
+//   - Define tasks: [NewTask], [Task], [Do], [DoWith], [TaskPolicy], [UnlimitedAttempts], [Limit], [LimitBy],
+//     [TaskLimit], [Reports].
+//   - Start tasks: [Taker], [TaskOption], [IfFailed], [OnProgress], [Labeled].
+//   - Write a task's function: [RunningTask], [TaskInfo], [Permanent], [Report], [LastReport].
+//   - Tell a task's failures apart: [FailureError], [FailureTimeout], [FailurePanic].
+//   - Publish and subscribe: [NewTopic], [Topic].
+//   - Watch other actors: [Notice], [Gone], [Failing], [Recovered], [Refused].
+//   - Follow events: [Watch], [Event], [Position], [FromStart], [FromNow], [PublicEvent].
+//   - Serve connected clients: [Presence], [Rights], [Member], [Members], [MemberCount], [NewBroadcast], [Broadcast].
+//   - Handle a client's departure: [Departure], [Closed], [TimedOut], [Revoked], [Dismissed].
+//   - Find, inspect and delete actors: [Directory], [Index], [List], [Count], [Find], [CountWhere], [Inspect],
+//     [Delete].
+//   - List actors page by page: [ListStates], [ListQuery], [Where], [StatePage], [Listed], [ListPage].
+//   - Change the state's format: [Version], [Upgrade].
+//   - Control an actor's lifetime: [IdleAfter], [ExpireAfter], [OnActivate], [OnPassivate].
+//   - Control what clients can call: [Internal], [Serve], [DefaultKeyHeader].
+//   - Change limits: [MaxState], [MaxReply], [MaxValue], [MaxEffects], [MaxTimers], [TurnLimit], [StateBytesWarn].
+//   - Cache a computed value: [NewDerived], [Derived].
+//   - Trace and debug: [StartSpan], [Span], [KeepInputs].
+//   - Validate names: [ValidateKind], [ValidateKey].
+//   - Wrap a client: [Invocation], [LiveCursor], [Together], [TogetherMethod].
+//
+// Constants whose names start with Code are the values of [Code]. Those whose names end in Max are limits and their
+// defaults.
 //
 // # From Define to a running node
 //
@@ -163,40 +202,23 @@
 // old states with [Upgrade], which runs when an actor is next activated. Fields that this version
 // does not know are kept.
 //
-// # What programs need
+// # Names for the engine
 //
-//   - Declare methods: [NewCommand], [NewInternalCommand], [NewQuery], [NewTask] and [NewBucket] return the tokens
-//     [Command], [Query], [Task] and [Bucket].
-//   - Define a [Behavior]: [Define] takes each [Option]. [On] and [Read] add handlers, [Index] an index, and [Schedule]
-//     a timer. See also [Internal], [Serve], [Version], [Upgrade], [ExpireAfter], [IdleAfter], [OnActivate],
-//     [OnPassivate], [KeepInputs], and the limits above.
-//   - Write handlers: [Tx], [View], [Reject], [ActorID] and [Caller]. Helpers can take a [Turn] or a [Reader]. Keys
-//     have [ValidateKey], [ValidateKind], [OrderedKey] and [KeyNumber]. [StartSpan] adds a [Span] to a trace.
-//   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].
-//   - Ask for an [Answer]. Publish to a [Topic] from [NewTopic]. Keep a [Derived] value from [NewDerived].
-//   - Watch actors: a [Notice] says [Gone], [Failing], [Recovered] or [Refused].
-//   - Serve connected clients: [Presence], [Rights], [Members], [Member], [MemberCount], a [Broadcast] from [NewBroadcast],
-//     and [PublicEvent]. A [Departure] says [Closed], [TimedOut], [Revoked] or [Dismissed].
-//   - Set timers, with options of the same type: [In], [At], [Every], [Cron], [Named], and [OnDowntime] with a
-//     [DowntimePolicy] such as [AtMost].
-//   - Define tasks: [Do], [DoWith] with a [TaskPolicy], [Limit] and [LimitBy] with a [TaskLimit], and [Reports]. Their
-//     functions use [RunningTask] with its [TaskInfo], [Permanent], [Report] and [LastReport].
-//   - Start tasks, with a [Taker] for the result, and a [TaskOption]: [IfFailed], [OnProgress] and [Labeled].
-//   - Call, through a [Client]. A [CommandOption] is [Idempotent], or [WithReceipt] for a [Receipt]. A [QueryOption] is
-//     [MaxLag], or [WithReadInfo] for a [ReadInfo]. [ReadTogether] takes each [BoundQuery] as an [AnyQuery].
-//   - Handle errors: [Error], [Code], [CodeOf], [CodeName], [RejectionOf], and the [Request] whose outcome is unknown.
-//   - Find actors, through a [Directory]: [List], [Count], [Find], [CountWhere], [Inspect] and [Delete]. [ListStates]
-//     takes a [ListQuery] with a filter from [Where], and returns a [StatePage] of [Listed] actors. A [ListPage] is
-//     the untyped form.
-//   - Follow events: [Watch] yields each [Event] after a [Position].
-//   - Wrap a client: an interceptor sees each [Invocation], some with a [LiveCursor] or [Together].
+// The engine is the part of a node that stores, replicates and runs actors. It lives in other packages, so this package
+// exports the following names for it. Programs don't need them, and the comment of each says so.
 //
-// Constants whose names end in Max are the limits and their defaults.
+//   - Run an actor: [Activation], [Stored], [Buckets], [Input], [Effects], [CanceledTask], [Execution], [ForLibrary].
+//   - Describe a behavior: [Method], [WorkMethod], [Service], [ServiceMethod], [ParseService], [Describe],
+//     [DescribeMessage], [Nearest].
+//   - Convert replies and errors: [FromReply], [ToReply], [ReceiptOf], [OutcomeError], [ErrorText].
+//   - Record traces: [Tracer], [TraceSpan], [EndSpan], [SpanKind], [SpanInternal], [SpanClient], [SpanServer],
+//     [SpanConsumer].
+//   - Recognize the cluster's own kinds: [ReservedKind], [SystemKind], [SubscriptionKind].
 //
-// # For the engine
+// Four types for programs also have methods for the engine: [Behavior], [Invocation], [ListQuery] and [Request]. The
+// comment of each type says which methods are for the engine.
 //
-// Programs don't need the rest of this package, whose comments start with "is for the engine". It connects behaviors
-// to the engine: [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query] run its
-// handlers and return their [Effects], and [Activation.Taken] confirms that the effects are stored. A Behavior with its
-// methods and tasks is immutable and safe for concurrent use; an Activation is used by one goroutine at a time.
+// [Behavior.Activate] loads an actor into memory. [Activation.Command] and [Activation.Query] run its handlers, and
+// [Activation.Taken] confirms that the effects of its turns are stored. A Behavior with its methods and tasks is
+// immutable and safe for concurrent use. Only one goroutine at a time may use an Activation.
 package actors
