@@ -7,25 +7,30 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-var releases = flag.String("clients.releases", "", "commits whose packages TestReleasedPackages uses, separated by spaces")
+var releases = flag.String("clients.releases", "", "releases for TestReleasedPackages: all, newest, or versions separated by spaces")
 
 // The packages of a release pass that release's scripts against new nodes.
 func TestReleasedPackages(t *testing.T) {
-	if *releases == "" {
+	versions, err := released.Select(*releases)
+	if err != nil {
+		t.Fatalf("-clients.releases: %v", err)
+	}
+	if len(versions) == 0 {
 		t.Skip("it takes packages from the history of the repository: make upgrade")
 	}
-	for commit := range strings.FieldsSeq(*releases) {
-		t.Run(commit, func(t *testing.T) {
-			source := filepath.Join(testkit.OpenRelease(t, commit).Dir(), "clients")
+	for _, version := range versions {
+		t.Run(version, func(t *testing.T) {
+			source := filepath.Join(testkit.OpenRelease(t, version).Dir(), "clients")
 			if _, err := os.Stat(filepath.Join(source, "testdata", "socket.test.ts")); err != nil {
 				t.Skip("the scripts of this release need another test program")
 			}
 			s := newStage(t)
 			s.install(t, source)
-			if commit == "909014db" {
+			if version == "0.5.0" {
 				s.delayForkingWorker(t)
 			}
 			s.writeTypes(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/workflow"
 )
 
-// Commit c212614d also compiles this file, and writes testdata/c212614d/maps.txt with it. So its steps must not change.
+// Release 0.4.0 also compiles this file, and writes testdata/0.4.0/maps.txt with it. So its steps must not change.
 
 var (
 	payroll    = workflow.New[Text, Text]("payroll")

@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/workflow"
 )
 
-// Commit b8f22ad1 also compiles this file, and writes the runs in testdata/b8f22ad1 with it. So its steps must not change.
+// Release 0.3.0 also compiles this file, and writes the runs in testdata/0.3.0 with it. So its steps must not change.
 
 var (
 	errand       = workflow.New[Text, Text]("errand")

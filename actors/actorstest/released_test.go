@@ -44,29 +44,32 @@ var releasedRuns = map[string]releasedRun{
 	"canceled":       {stored: "compensating undo b", end: "canceled [undo b undo a]"},
 }
 
-// The runs that commit b8f22ad1 has left open finish before the upgrade is finalized, and afterwards. Only
-// a run that needs the higher limits waits for that.
-func TestRunsOfB8f22ad1Finish(t *testing.T) {
-	eachReleased(t, "b8f22ad1/runs.txt", len(releasedRuns), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
-		finishReleasedRun(t, id, entry, levelOf(3, finalized))
-	})
+// The runs that a release has left open finish before the upgrade is finalized, and afterwards. Only a run that needs
+// higher limits waits until the upgrade is finalized.
+func TestReleasedRunsFinish(t *testing.T) {
+	for _, release := range []struct {
+		version string
+		level   uint32
+		runs    int
+	}{
+		{"0.3.0", 3, len(releasedRuns)},
+		// Later releases don't park the runs "too large" and "overdue".
+		{"0.4.0", 4, len(releasedRuns) - 2},
+		{"0.5.0", 5, len(releasedRuns) - 2},
+	} {
+		t.Run(release.version, func(t *testing.T) {
+			file := release.version + "/runs.txt"
+			eachReleased(t, file, release.runs, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+				finishReleasedRun(t, id, entry, levelOf(release.level, finalized))
+			})
+		})
+	}
 }
 
-func TestRunsOfC212614dFinish(t *testing.T) {
-	eachReleased(t, "c212614d/runs.txt", len(releasedRuns)-2, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
-		finishReleasedRun(t, id, entry, levelOf(4, finalized))
-	})
+func TestReleasedMapsFinish(t *testing.T) {
+	t.Run("0.4.0", func(t *testing.T) { finishReleasedMaps(t, "0.4.0/maps.txt", 4) })
+	t.Run("0.5.0", func(t *testing.T) { finishReleasedMaps(t, "0.5.0/maps.txt", 5) })
 }
-
-func TestRunsOf909014dbFinish(t *testing.T) {
-	eachReleased(t, "909014db/runs.txt", len(releasedRuns)-2, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
-		finishReleasedRun(t, id, entry, levelOf(5, finalized))
-	})
-}
-
-func TestMapsOfC212614dFinish(t *testing.T) { finishReleasedMaps(t, "c212614d/maps.txt", 4) }
-
-func TestMapsOf909014dbFinish(t *testing.T) { finishReleasedMaps(t, "909014db/maps.txt", 5) }
 
 func finishReleasedMaps(t *testing.T, file string, level uint32) {
 	want := map[string]string{"sent": "edcba, paid edcba", "running": "edcba, paid cba", "stopping": ", paid -", "done": "edcba, paid "}

@@ -16,11 +16,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
-	upgradeFrom    = flag.String("upgrade.from", "", "commits of the releases that TestUpgrade upgrades from, separated by spaces")
+	upgradeFrom    = flag.String("upgrade.from", "", "releases for TestUpgrade: all, newest, or versions separated by spaces")
 	upgradeProgram = flag.String("upgrade.program", "", "built program of a release, instead of -upgrade.from")
 )
 
@@ -28,7 +29,11 @@ var (
 // node and under load. Neither version may lose what the other acknowledged. If the upgrade
 // raises the feature level, the release refuses to start on the data once it is finalized.
 func TestUpgrade(t *testing.T) {
-	if *upgradeFrom == "" && *upgradeProgram == "" {
+	versions, err := released.Select(*upgradeFrom)
+	if err != nil {
+		t.Fatalf("-upgrade.from: %v", err)
+	}
+	if len(versions) == 0 && *upgradeProgram == "" {
 		t.Skip("it builds releases from the history of the repository: make upgrade")
 	}
 	newer := testkit.Build(t, "cmd/ringmaster")
@@ -36,9 +41,9 @@ func TestUpgrade(t *testing.T) {
 		upgradeCluster(t, *upgradeProgram, newer)
 		return
 	}
-	for commit := range strings.FieldsSeq(*upgradeFrom) {
-		t.Run(commit, func(t *testing.T) {
-			release := testkit.OpenRelease(t, commit)
+	for _, version := range versions {
+		t.Run(version, func(t *testing.T) {
+			release := testkit.OpenRelease(t, version)
 			older := release.Build(t, "cmd/ringmaster")
 			level := upgradeCluster(t, older, newer)
 			if level >= secretLevel {

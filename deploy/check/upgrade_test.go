@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -14,22 +13,23 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 )
 
-// releasedCharts returns the chart of each release that has one, by commit.
+// releasedCharts returns the chart of each release that has one, by version.
 func releasedCharts(t *testing.T) map[string]*chart.Chart {
 	t.Helper()
-	makefile, err := os.ReadFile("../../Makefile")
+	table, err := os.ReadFile("../../internal/dev/released/releases.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	charts := map[string]*chart.Chart{}
 	// The first release has no chart.
-	for _, commit := range strings.Fields(string(regexp.MustCompile(`(?m)^RELEASES +:=(.*)`).FindSubmatch(makefile)[1]))[1:] {
+	for _, line := range strings.Split(strings.TrimSpace(string(table)), "\n")[1:] {
+		version, commit, _ := strings.Cut(line, " ")
 		archive, err := exec.CommandContext(t.Context(),
 			"git", "-C", "../..", "archive", "--format=tgz", "--prefix=chart/", commit+":deploy/helm/ringmaster").Output()
 		if err != nil {
-			t.Skipf("the clone lacks the release %s: %v", commit, err)
+			t.Skipf("the clone lacks the release %s: %v", version, err)
 		}
-		charts[commit], err = loader.LoadArchive(bytes.NewReader(archive))
+		charts[version], err = loader.LoadArchive(bytes.NewReader(archive))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func releasedCharts(t *testing.T) map[string]*chart.Chart {
 }
 
 func TestReleasesUpgradeUnchanged(t *testing.T) {
-	for commit, old := range releasedCharts(t) {
+	for version, old := range releasedCharts(t) {
 		for _, values := range []string{
 			`{}`,
 			`{ replicas: "5", expect: 4, tls: { enabled: false }, storage: { size: 10737418240, className: fast } }`,
@@ -54,7 +54,7 @@ func TestReleasesUpgradeUnchanged(t *testing.T) {
 			reusing := load(t)
 			reusing.Values = old.Values
 			for how, next := range map[string]*chart.Chart{"new defaults": load(t), "old defaults": reusing} {
-				t.Run(commit+"/"+how, func(t *testing.T) {
+				t.Run(version+"/"+how, func(t *testing.T) {
 					upgraded, err := release{chart: next, installed: installed}.render(t, parse(t, values))
 					if err != nil {
 						t.Fatalf("%s: %v", values, err)
@@ -118,14 +118,14 @@ func TestUpgradeReplacesContainerWithRepeatedVariable(t *testing.T) {
 		}
 		return statefulSet(t, text).Spec.Template.Spec.Containers[0].Name
 	}
-	for commit, old := range releasedCharts(t) {
+	for version, old := range releasedCharts(t) {
 		twice, err := release{chart: old}.render(t, override)
 		once, onceErr := release{chart: old}.render(t, nil)
 		if err != nil || onceErr != nil {
 			t.Fatal(err, onceErr)
 		}
 		if name(twice, override) == "ringmaster" || name(twice, nil) == "ringmaster" || name(once, override) == "ringmaster" {
-			t.Errorf("an upgrade from %s patches the container", commit)
+			t.Errorf("an upgrade from %s patches the container", version)
 		}
 	}
 	if got := name(render(t, override), override); got != "ringmaster" {

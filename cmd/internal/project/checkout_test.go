@@ -37,8 +37,8 @@ func TestSourceDir(t *testing.T) {
 // A program built with -trimpath, outside of any checkout, names a version that the go command resolves.
 func TestVersionWithoutACheckout(t *testing.T) {
 	for _, test := range []struct{ version, commit, want string }{
-		{"0.3.0-dev", "b8f22ad1c0de", "b8f22ad1c0de"},
-		{"0.3.0-dev", "b8f22ad1c0de+changes", "b8f22ad1c0de"},
+		{"0.3.0-dev", "0123456789ab", "0123456789ab"},
+		{"0.3.0-dev", "0123456789ab+changes", "0123456789ab"},
 		{"0.3.0", "", "v0.3.0"},
 		{"0.3.0-dev", "unknown", "latest"},
 		{"0.3.0-dev", "", "latest"},

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"testing"
 
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -22,7 +22,7 @@ func (l *life) build() {
 	l.current = l.site.path("current") // a failure keeps it
 	testkit.BuildAt(l.t, appFolder+"/program", l.current)
 	if *only == "" && !*secret && !*firewall {
-		l.released = testkit.OpenRelease(l.t, newestRelease(l.t)).Build(l.t, appFolder+"/program", appFolder)
+		l.released = testkit.OpenRelease(l.t, released.Newest()).Build(l.t, appFolder+"/program", appFolder)
 	}
 }
 
@@ -42,17 +42,4 @@ func (l *life) buildWithShortSessions() {
 	l.must(os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, limits, edited), 0o600))
 	l.current = l.site.path("current")
 	testkit.Execute(l.t, testkit.Root, "go", "build", "-overlay", overlay, "-o", l.current, "./"+appFolder+"/program")
-}
-
-// newestRelease returns the last commit of RELEASES in the Makefile.
-func newestRelease(t *testing.T) string {
-	makefile, err := os.ReadFile(filepath.Join(testkit.Root, "Makefile"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	match := regexp.MustCompile(`(?m)^RELEASES +:=.* (\w+)$`).FindSubmatch(makefile)
-	if match == nil {
-		t.Fatal("the Makefile has no RELEASES")
-	}
-	return string(match[1])
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -88,7 +89,7 @@ func (k *kube) step(name string, promise kubePromise, action func()) {
 
 // upgradeReleased installs the newest release with its own chart, and upgrades both.
 func (k *kube) upgradeReleased(image string) {
-	chart := filepath.Join(testkit.OpenRelease(k.t, newestRelease(k.t)).Dir(), kubeChart)
+	chart := filepath.Join(testkit.OpenRelease(k.t, released.Newest()).Dir(), kubeChart)
 	values := []string{"image.tag=" + k.publish(k.buildReleased()), "env.ACCOUNT=123456789012"}
 	want := "ACCOUNT=123456789012"
 	// The released chart sets an overridden variable twice, which only Helm 3 applies.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -91,7 +92,7 @@ func (m *packageMachine) buildDisk(system string) {
 	root, err := filepath.Abs(testkit.Root)
 	m.must(err)
 	// Only the order of the versions matters.
-	m.buildPackages("released", "1.0.0", testkit.OpenRelease(m.t, newestRelease(m.t)).Dir(), m.buildReleased())
+	m.buildPackages("released", "1.0.0", testkit.OpenRelease(m.t, released.Newest()).Dir(), m.buildReleased())
 	m.buildPackages("current", "2.0.0", root, m.program)
 
 	m.tool("cp", m.secretFile, "system/packages/secret")

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -73,7 +74,7 @@ func newPlatform(t *testing.T, tools ...string) *platform {
 
 // buildReleased builds the application with the newest release of Ringmaster.
 func (p *platform) buildReleased() string {
-	return testkit.OpenRelease(p.t, newestRelease(p.t)).Build(p.t, appFolder+"/program", appFolder)
+	return testkit.OpenRelease(p.t, released.Newest()).Build(p.t, appFolder+"/program", appFolder)
 }
 
 func (p *platform) path(parts ...string) string {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 )
 
 // This file builds programs, from the current source or from that of a release.
@@ -40,24 +42,30 @@ func BuildAt(t testing.TB, pkg, program string) {
 	Execute(t, "", "go", "build", "-o", program, Module+"/"+pkg)
 }
 
-// A Release is the source of a commit. Its directory is always the same, because that is part of the key in Go's build cache.
+// A Release is the source of a release. Its directory is always the same, because that is part of the key in Go's build cache.
 type Release struct {
 	checkout, dir string
 }
 
-// OpenRelease unpacks a commit into the user's cache, unless it is there.
-func OpenRelease(t testing.TB, commit string) Release {
+// OpenRelease unpacks a release, such as "0.1.0", from Git's history into the user's cache, unless it is there.
+func OpenRelease(t testing.TB, version string) Release {
 	t.Helper()
+	commit, err := released.Commit(version)
+	if err != nil {
+		t.Fatal(err)
+	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := Release{checkout: Execute(t, "", "git", "rev-parse", "--show-toplevel")}
-	hash, err := exec.CommandContext(t.Context(), "git", "rev-parse", "--verify", commit+"^{commit}").Output()
-	if err != nil {
-		t.Fatalf("the history lacks the release %s; in a shallow clone, run 'git fetch --unshallow': %v", commit, err)
+	if err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", commit).Run(); err != nil {
+		t.Fatalf("this test needs release %s from Git's history; use a clone, and run 'git fetch --unshallow' if it is shallow: %v",
+			version, err)
 	}
-	r.dir = filepath.Join(cache, "ringmaster", "releases", strings.TrimSpace(string(hash)))
+	r := Release{
+		checkout: Execute(t, "", "git", "rev-parse", "--show-toplevel"),
+		dir:      filepath.Join(cache, "ringmaster", "releases", commit),
+	}
 	if _, err := os.Stat(r.dir); err == nil {
 		return r
 	}

@@ -2,61 +2,99 @@ package tidy
 
 import (
 	"go/ast"
+	"io/fs"
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/internal/dev/released"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-// A release freezes every export, so the packages that are part of the engine must not gain any. The package released
-// names what the releases have, and exportsFile the rest. An export is written "folder.Name" or "folder.Type.Member".
-const (
-	releasedFolder = "internal/dev/released"
-	exportsFile    = "internal/dev/tidy/testdata/engine_exports.txt"
-)
+// exportsFile lists the exports of engine packages that no release has yet. An export is written "folder.Name" or
+// "folder.Type.Member".
+const exportsFile = "internal/dev/tidy/testdata/engine_exports.txt"
 
+// A release freezes every export, so the packages that are part of the engine must not gain any.
 func TestEnginePackagesGainNoExports(t *testing.T) {
-	for _, problem := range exportProblems(testkit.SourceFiles(t)) {
+	testkit.Slow(t)
+	files := testkit.SourceFiles(t)
+	dir := testkit.OpenRelease(t, released.Newest()).Dir()
+	var release []*testkit.File
+	for folder := range publicPackages(files) {
+		release = append(release, goFiles(t, dir, folder)...)
+	}
+	for _, problem := range exportProblems(release, files) {
 		t.Error(problem)
 	}
 }
 
-func exportProblems(files []*testkit.File) (problems []string) {
+// goFiles returns the Go files in a folder of root. The folder may be missing.
+func goFiles(t *testing.T, root, folder string) (files []*testkit.File) {
+	t.Helper()
+	names, err := fs.Glob(os.DirFS(root), folder+"/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, err := testkit.ParseFile(name, string(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+	}
+	return files
+}
+
+// exportProblems compares the exports in today's files with those in the files of the newest release.
+func exportProblems(release, files []*testkit.File) (problems []string) {
 	engine := publicPackages(files)
-	declared, released, recorded := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	frozen := exportsOf(release, engine)
+	declared := exportsOf(files, engine)
+	recorded := map[string]bool{}
 	for _, f := range files {
-		switch folder := path.Dir(f.Path); {
-		case f.Path == exportsFile:
-			for line := range strings.Lines(f.Text) {
-				if name := strings.TrimSpace(line); name != "" && !strings.HasPrefix(name, "#") {
-					recorded[name] = true
-				}
+		if f.Path != exportsFile {
+			continue
+		}
+		for line := range strings.Lines(f.Text) {
+			if name := strings.TrimSpace(line); name != "" && !strings.HasPrefix(name, "#") {
+				recorded[name] = true
 			}
-		case f.Syntax == nil || f.Test():
-		case folder == releasedFolder:
-			addUses(released, f.Syntax)
-		case engine[folder] && !strings.HasSuffix(f.Path, ".pb.go"):
-			addExports(declared, folder, f.Syntax)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(declared)) {
-		if !released[name] && !recorded[name] {
+		if !frozen[name] && !recorded[name] {
 			problems = append(problems, name+" is a new export of an engine package: unexport it, move it below internal, "+
 				"or record it with the reason in "+exportsFile)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
-		if released[name] {
+		if frozen[name] {
 			problems = append(problems, name+" is released now: delete it from "+exportsFile)
 		} else if !declared[name] {
-			problems = append(problems, name+" is gone: unless a release has it, delete it from "+exportsFile)
+			problems = append(problems, name+" is gone: delete it from "+exportsFile)
 		}
 	}
 	return problems
+}
+
+// exportsOf returns the exports that handwritten files declare in the given folders.
+func exportsOf(files []*testkit.File, folders map[string]bool) map[string]bool {
+	names := map[string]bool{}
+	for _, f := range files {
+		if folder := path.Dir(f.Path); folders[folder] && f.Syntax != nil && !f.Test() && !strings.HasSuffix(f.Path, ".pb.go") {
+			addExports(names, folder, f.Syntax)
+		}
+	}
+	return names
 }
 
 // addExports adds the exported names that a file declares, with the fields and methods of exported types.
@@ -72,8 +110,7 @@ func addExports(names map[string]bool, folder string, file *ast.File) {
 			if n.Recv == nil {
 				add(n.Name.Name)
 			} else {
-				_, receiver := typeName(n.Recv.List[0].Type)
-				add(receiver, n.Name.Name)
+				add(typeName(n.Recv.List[0].Type), n.Name.Name)
 			}
 		case *ast.ValueSpec:
 			for _, name := range n.Names {
@@ -100,8 +137,8 @@ func memberNames(t ast.Expr) (names []string) {
 	case *ast.StructType:
 		members = t.Fields.List
 		for _, field := range members {
-			if _, embedded := typeName(field.Type); len(field.Names) == 0 {
-				names = append(names, embedded)
+			if len(field.Names) == 0 {
+				names = append(names, typeName(field.Type))
 			}
 		}
 	}
@@ -113,14 +150,13 @@ func memberNames(t ast.Expr) (names []string) {
 	return names
 }
 
-// typeName returns the package and the name of a type such as *p.T[X].
-func typeName(t ast.Expr) (pkg, name string) {
+// typeName returns the name in a type such as *p.T[X].
+func typeName(t ast.Expr) string {
 	switch t := t.(type) {
 	case *ast.Ident:
-		return "", t.Name
+		return t.Name
 	case *ast.SelectorExpr:
-		_, pkg = typeName(t.X)
-		return pkg, t.Sel.Name
+		return t.Sel.Name
 	case *ast.StarExpr:
 		return typeName(t.X)
 	case *ast.IndexExpr:
@@ -128,30 +164,7 @@ func typeName(t ast.Expr) (pkg, name string) {
 	case *ast.IndexListExpr:
 		return typeName(t.X)
 	}
-	return "", ""
-}
-
-// addUses adds the exports that a file of the package released uses. It reaches the members of a type through the
-// parameter of a function.
-func addUses(names map[string]bool, file *ast.File) {
-	owners := map[string]string{}
-	for _, spec := range file.Imports {
-		imported, _ := strconv.Unquote(spec.Path.Value)
-		owners[spec.Name.Name], _ = folderOf(imported)
-	}
-	ast.Inspect(file, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.FuncDecl:
-			for _, parameter := range n.Type.Params.List {
-				pkg, name := typeName(parameter.Type)
-				owners[parameter.Names[0].Name] = owners[pkg] + "." + name
-			}
-		case *ast.SelectorExpr:
-			owner, name := typeName(n)
-			names[owners[owner]+"."+name] = true
-		}
-		return true
-	})
+	return ""
 }
 
 func TestNewExportsAreFound(t *testing.T) {
@@ -170,11 +183,7 @@ func TestNewExportsAreFound(t *testing.T) {
 		"a/a.pb.go":   "package a\ntype Generated int",
 		"a/a_test.go": "package a\nfunc TestA() {}",
 		"b/b.go":      "// Package b is for users.\npackage b\ntype NewEmbedded int",
-		releasedFolder + "/a.go": `package released
-			import x "` + module + `/a"
-			const _ = x.Old
-			func _[X any](v *x.T[X]) { _ = &v.OldField; _ = v.OldMethod }`,
-		exportsFile: "# Why.\na.Recorded\na.Old\na.Removed\n",
+		exportsFile:   "# Why.\na.Recorded\na.Old\na.Removed\n",
 	} {
 		f, err := testkit.ParseFile(name, text)
 		if err != nil {
@@ -182,8 +191,15 @@ func TestNewExportsAreFound(t *testing.T) {
 		}
 		files = append(files, f)
 	}
+	old, err := testkit.ParseFile("a/old.go", `package a
+		const Old = 1
+		type T[X any] struct { OldField int }
+		func (*T[X]) OldMethod() {}`)
+	if err != nil {
+		t.Fatal(err)
+	}
 	var got []string
-	for _, problem := range exportProblems(files) {
+	for _, problem := range exportProblems([]*testkit.File{old}, files) {
 		got = append(got, strings.Fields(problem)[0])
 	}
 	want := []string{

@@ -172,7 +172,6 @@ type exception struct {
 var exceptions = []exception{
 	{"import", "cmd/ringmaster", "it names the kinds that lists leave out, which only this program has"},
 	{"import", "cluster", "the released function Audit checks the disks of stopped nodes"},
-	{"dependency", "internal/dev/released", "it names every type in the exported API"},
 	{"forbidden", "cluster/api", "net/http reports failed connections to a log.Logger"},
 	{"forbidden", "cluster/gossip", "memberlist is configured with a log.Logger; ours writes to slog"},
 	{"world", "actors/replica/turns/runner.go", "runtime/debug names the line of a handler that panicked"},

@@ -44,7 +44,7 @@ func generate(cfg Config, count int, visit func(Request, step)) {
 	}
 }
 
-// The checksum is that of the generator of commit 909014db.
+// The checksum is that of the generator of release 0.5.0.
 func TestSimpleRequestsStayTheSame(t *testing.T) {
 	sum := crc32.NewIEEE()
 	behaviors := []*actors.Behavior{bank.Behavior(), checkout.Behavior(checkout.UpTo(500)), checkout.Inventory()}

@@ -1,9 +1,0 @@
-// Code generated from the exported API of c212614d by internal/dev/released/generate. DO NOT EDIT.
-
-package released
-
-import (
-	actors_ring "github.com/ringmaster/ringmaster/actors/ring"
-)
-
-const _ = actors_ring.Level4
