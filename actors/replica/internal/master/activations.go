@@ -112,7 +112,7 @@ func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Beh
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
 		a.overlay = cmp.Or(as.buckets[id], &a.ownOverlay)
 		a.buckets.Buckets = *rows.NewBuckets(as.env.Cfg.Store, pt.Space, id, a.overlay)
-		a.buckets.endsEarly = as.env.Planted("scan-ends-early")
+		as.plantedScanEndsEarly(a)
 		as.counts[pt.Offset]++
 		as.pool.Add(a)
 	}

@@ -84,7 +84,7 @@ func (as *asks) wait(a *activation, t *turn, missing []*protocol.Ask, seed uint6
 	if shared.Expires(a.Behavior) {
 		as.expiring[a.ID] = append(as.expiring[a.ID], w) // the expiry must see turns that have left the queue
 	}
-	if s, ordered := t.sequence(); ordered && !as.env.Planted("ask-overtaken") {
+	if s, ordered := t.sequence(); ordered && !plantedAskOvertaken(as.env) {
 		as.sequences[s] = w
 	}
 	if !as.memory.admit(w, missing) {
@@ -123,9 +123,7 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 		Kind: q.Kind, Key: q.Key, Method: q.Method, Payload: q.Payload, Query: true, Cause: askedCause,
 		TimeoutMs: uint32(t.askTime(env).Milliseconds()), Trace: trace,
 	}
-	if env.Planted("ask-stale") {
-		c.MaxLagMs, c.Cause = 60_000, nil
-	}
+	w.plantedAskStale(c)
 	env.Cfg.Submit(c, func(reply *messages.Reply) { w.take(q, reply) })
 }
 

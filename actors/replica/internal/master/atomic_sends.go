@@ -102,9 +102,7 @@ func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 	// A send that has failed in its handler could succeed as a duplicate, so only the receiver can end it.
 	didNotRun := why == messages.Abort_ABORT_BUSY
 	neverSent := !p.loaded && !p.unsure
-	if ts.env.Planted("abort-though-sent") {
-		neverSent = true
-	}
+	ts.plantedAbortThoughSent(&neverSent)
 	if didNotRun && neverSent {
 		ts.env.Reached("a transaction ended without reaching its next actor")
 		ts.decide(p, &decision{rejection: abortOf(why, reply.GetMessage())})

@@ -133,7 +133,7 @@ func (m *Master) Release(partition uint64, id string, reply func(problem string)
 // the message can be handled now.
 func (m *Master) Postpone(message any) bool {
 	p := m.backups.pause
-	if p == nil || m.env.Planted("backup-without-hold") {
+	if p == nil || plantedBackupWithoutHold(m.env) {
 		return false
 	}
 	switch v := message.(type) {
@@ -171,8 +171,11 @@ func (m *Master) handlePostponed(message any) {
 // AdvancePause takes the next step of a pause: commit everything computed, write the rows,
 // take a view, ask a majority.
 func (m *Master) AdvancePause() {
+	if m.backups.pause == nil {
+		return
+	}
 	// While turns are uncommitted, the wake-up after their commit continues the pause.
-	if m.backups.pause != nil && (m.pipeline.empty() || m.env.Planted("backup-without-hold")) {
+	if m.pipeline.empty() || plantedBackupWithoutHold(m.env) {
 		m.backups.takeViews()
 	}
 }
@@ -204,7 +207,9 @@ func (bs *backups) takeViews() {
 func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 	snapshot := bs.env.Cfg.Store.Snapshot()
 	applied, err := bs.state.AppliedIn(snapshot)
-	if err != nil || (applied.GetIndex() != bs.state.Applied && !bs.env.Planted("backup-without-hold")) {
+	current := err == nil && applied.GetIndex() == bs.state.Applied
+	bs.plantedOutdatedView(err, &current)
+	if !current {
 		bs.env.CloseView(snapshot)
 		return nil
 	}
@@ -215,8 +220,7 @@ func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 
 // confirm asks a majority whether this replica is still the master. It calls the callback exactly once.
 func (bs *backups) confirm(then func(problem string)) {
-	if bs.env.Planted("backup-unconfirmed") {
-		then("")
+	if bs.plantedBackupUnconfirmed(then) {
 		return
 	}
 	asked := false

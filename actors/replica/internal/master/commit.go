@@ -125,7 +125,7 @@ func (m *Master) nameRelease(e *messages.Entry) {
 // ProposeSplit proposes the entry that starts new groups at some partitions, and returns its index.
 // No turn runs until it is applied, so later entries have no effects on the moved partitions.
 func (m *Master) ProposeSplit(starts []uint64) (index uint64, ok bool) {
-	if !m.env.Planted("split-undrained") {
+	if !plantedSplitUndrained(m.env) {
 		m.resetUntil(m.log.LastIndex() + 1)
 	}
 	b := &batch{entry: &messages.Entry{Term: m.ledger.term, Split: starts}}
@@ -206,7 +206,7 @@ func (m *Master) sendReplies(b *batch) {
 // startEffects starts the sends, timers and tasks of a committed entry.
 func (m *Master) startEffects(b *batch) {
 	for _, t := range b.entry.GetTurns() {
-		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
+		if len(t.GetSends()) > 0 && !plantedSendUngated(m.env) {
 			m.outbox.Committed(t, b.index)
 		}
 		m.outbox.TopicCommitted(t)

@@ -101,9 +101,7 @@ func (ds *declarations) update(s *scheduledActor) {
 		own = b.Schedules(time.Unix(0, now))[s.id.Key]
 	}
 	changes, waiting := ds.census.Plan(s.id, stored, own, now)
-	if s.planned == nil && ds.env.Planted("declared-schedule-restarted") {
-		changes = restarted(stored, own)
-	}
+	ds.plantedScheduleRestarted(s, stored, own, &changes)
 	if waiting == "" {
 		s.warnAt = 0
 	} else if waiting != s.waiting {
@@ -180,16 +178,4 @@ func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 		}
 	}
 	return nil
-}
-
-// restarted is a planted defect: it begins the declared schedules again.
-func restarted(stored, own []*messages.TimerChange) []*messages.TimerChange {
-	for _, c := range own {
-		for _, old := range stored {
-			if old.GetName() == c.GetName() {
-				c.WasDue = old.GetTimer().GetDue()
-			}
-		}
-	}
-	return own
 }

@@ -63,7 +63,7 @@ func (d *dedup) check(t *turn) bool {
 	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
 	t.withinAny = d.env.Writes(feature.CanonicalAny)
-	if d.env.Planted("no-dedup") || (t.Delivery != nil && d.env.Planted("outbox-replayed")) {
+	if d.plantedNoDedup(t) {
 		return true
 	}
 	s := d.sessions.get(t.pt, id.GetClient())
@@ -122,7 +122,7 @@ func (d *dedup) check(t *turn) bool {
 // admitDelivery reports whether the predecessor of an incoming send has arrived. If not, it answers CODE_TOO_EARLY.
 func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 	after := delivery.GetAfter()
-	if after == 0 || d.env.Planted("sends-overtake") {
+	if after == 0 || plantedSendsOvertake(d.env) {
 		return true
 	}
 	s := d.sessions.get(t.pt, t.req.Call.GetRequest().GetClient())
@@ -148,7 +148,7 @@ func (d *dedup) replay(t *turn, client string, a *apply.Answer, byAlias bool) {
 	}
 	reply := d.replyOf(a)
 	reply.Replayed, reply.ByAlias = true, byAlias
-	if a.Batch != 0 && !d.env.Planted("dup-ungated") {
+	if a.Batch != 0 && !plantedDupUngated(d.env) {
 		d.env.Reached("a retry arrived before the first attempt was committed")
 		b := d.pipeline.batch(a.Batch)
 		b.replies = append(b.replies, heldReply{t.req, reply})

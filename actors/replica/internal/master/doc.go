@@ -38,4 +38,6 @@
 //
 // A query ends with step 3. The type reads holds its reply until it is safe to send. Package live keeps the
 // long polls of live queries, and has the master run them again after a commit.
+//
+// Calls whose names start with "planted" do nothing outside simulations; see planted.go.
 package master

@@ -73,7 +73,7 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 		last, states[key] = key, &messages.ActorRow{}
 		return proto.Unmarshal(value, states[key])
 	})
-	if ix.env.Planted("index-built-from-rows") {
+	if plantedIndexBuiltFromRows(ix.env) {
 		return states, complete
 	}
 	for id, unwritten := range ix.unwritten.all() {

@@ -66,7 +66,7 @@ func (ix *indexes) load() error {
 			others := slices.DeleteFunc(declared, func(d *index.Index) bool { return d.ID == x.id })
 			ix.missing[row.GetKind()], x.unused = others, len(others) == len(declared)
 		}
-		if x.unused && ix.env.Planted("index-unmaintained") {
+		if ix.plantedIndexUnmaintained(x) {
 			continue
 		}
 		ix.all = append(ix.all, x)
@@ -95,7 +95,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 			(existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State)) {
 			continue
 		}
-		if existed && !ix.env.Planted("index-entry-left") {
+		if existed && !plantedIndexEntryLeft(ix.env) {
 			ix.changeEntry(x, ix.pipeline.open, apply.IndexDelete, a.ID.Key, a.state)
 		}
 		if exists {

@@ -191,7 +191,7 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 // abandon answers a turn whose effects are dropped.
 func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 	// NOT_MASTER promises that the request did not run, but the next master may finish a prepared turn that is in the log.
-	if t.logged && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
+	if t.logged && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !plantedPreparedRefused(l.env) {
 		reply.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 	}
 	t.drop(reply)

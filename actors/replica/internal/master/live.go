@@ -53,7 +53,7 @@ func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 // holdValue is holdReply for the value of a live query. Its index is exact, so that subscribers can
 // order values. changed is the newest batch that may have a turn of the actor, or nil.
 func (rs *reads) holdValue(rd *read, g heldReply, id actors.ActorID, changed *batch) {
-	if b := rs.pipeline.open; changed == b && !rs.env.Planted("live-inexact-index") {
+	if b := rs.pipeline.open; changed == b && !plantedLiveInexactIndex(rs.env) {
 		b.seal(id)
 	}
 	rd.executed = true

@@ -22,7 +22,7 @@ func (m *Master) load() {
 	}
 	m.kinds.newer = findNewer(m.env, m.state)
 	m.topicLags = topicLags{} // a split may have moved some
-	if len(m.kinds.newer.kinds) > 0 && m.env.Planted("rollback-stops-group") {
+	if m.plantedRollbackStopsGroup() {
 		return
 	}
 	m.env.At("replica.becomeMaster")

@@ -124,15 +124,14 @@ func (ts *transactions) recordLocal(a *activation, last *turn, done *actors.Effe
 	if b := ts.pipeline.open; len(b.entry.GetTurns()) > 0 && b.bytes+last.sender.heldBytes > ts.env.Cfg.Limits.EntryBytes {
 		ts.pipeline.closeOpen()
 	}
-	ts.pipeline.keepsOpen = !ts.env.Planted("local-turns-apart")
+	ts.pipeline.keepsOpen = true
+	ts.plantedLocalTurnsApart()
 
 	id := ts.env.Cfg.Rand.Uint64()
 	last.local = localPart(id, last, nil)
 	ts.recorder.record(a, last, done, reply)
 	d := &decision{rejection: ts.withOrigin(last.sender, done.Rejection)}
-	if ts.env.Planted("local-rejection-ignored") {
-		d.rejection = nil
-	}
+	ts.plantedLocalRejectionIgnored(d)
 	for p := last.sender; p != nil; p = p.turn.sender {
 		p.decision = d
 		p.turn.local = localPart(id, p.turn, p.row.GetSends())

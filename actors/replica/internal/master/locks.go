@@ -88,7 +88,10 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 	if p != nil && reader != nil && reader.GetBegan() <= p.row.GetBegan() {
 		rn.transactions.hurry(p)
 	}
-	if t.Atomic == nil || rn.env.Planted("transactions-always-wait") || rn.sendMayWait(a, t) {
+	if rn.plantedAtomicSendAlwaysWaits(t) {
+		return true
+	}
+	if t.Atomic == nil || rn.sendMayWait(a, t) {
 		return true
 	}
 	rn.contention.addConflict(a.ID, t)
@@ -141,7 +144,7 @@ func (p *preparedTurn) lastedOver(d time.Duration, env *shared.Env) bool {
 // refusalOfStalled returns the reply to a request for an actor whose transaction has stalled, or nil. a may be nil.
 func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
 	stalled := a != nil && a.prepared != nil && a.prepared.stalled(env)
-	if !stalled || env.Planted("transactions-always-wait") {
+	if !stalled || plantedTransactionsAlwaysWait(env) {
 		return nil
 	}
 	lock := a.prepared.describe(env)
@@ -212,7 +215,7 @@ func (rn *runner) addReadLock(a *activation, ask *messages.ReadLock) uint64 {
 func (rn *runner) unlock(req *call.Request, ask *messages.ReadUnlock) {
 	a := rn.active.pool.Get(actors.ActorID{Kind: ask.GetActor().GetKind(), Key: ask.GetActor().GetKey()})
 	lasted := a != nil && rn.removeReadLocks(a, func(l readLock) bool { return l.id == ask.GetLock() })
-	if !lasted && !rn.env.Planted("read-lock-unchecked") {
+	if !lasted && !plantedReadLockUnchecked(rn.env) {
 		rn.env.Reached("a reader lost a lock")
 		rn.ledger.answer(req, &messages.Reply{Code: messages.Code_CODE_CONFLICT})
 		return

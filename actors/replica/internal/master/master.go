@@ -97,9 +97,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 		m.limiter = newLimiter(m)
 	}
 	m.speculate()
-	if env.Planted("early-exec") {
-		m.load()
-	}
+	m.plantedEarlyExec()
 	reader.SetMaster(m)
 	return m
 }

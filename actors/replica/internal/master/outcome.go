@@ -97,8 +97,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 		})
 		return true
 	}
-	if d.env.Planted("fence-forgotten") {
-		d.ledger.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED}, d.state.Applied))
+	if d.plantedFenceForgotten(req) {
 		return true
 	}
 	if s.full() {

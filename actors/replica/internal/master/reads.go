@@ -127,12 +127,7 @@ func (rs *reads) holdUntil(saw *batch, rd *read, g heldReply) {
 		// A caller now waits for this batch, even if only slow handlers have filled it.
 		rd.saw.urgent = true
 	}
-	if rs.env.Planted("stale-read") {
-		rd.confirmed, rd.saw = true, nil
-	}
-	if rs.env.Planted("dirty-read") {
-		rd.saw = nil
-	}
+	rs.plantedEarlyRead(rd)
 	rs.tryAnswer(rd)
 }
 

@@ -4,14 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"math"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
@@ -75,12 +72,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	}
 	if len(done.Timers) > 0 {
 		e.Timers = done.Timers
-		if t.Fired != nil && rc.env.Planted("timer-twice") {
-			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool {
-				return c.GetName() == t.Fired.GetName()
-			})
-		}
-		rc.plantScheduleDefects(t.Fired, e.GetTimers())
+		rc.plantedWrongTimers(t.Fired, e)
 		a.setTimers(rc.sets.Change(a.pt, a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index))
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
@@ -165,7 +157,7 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	}
 	e.Buckets = done.Buckets
 	rc.active.unwrittenBuckets(a.ID).Add(e.GetBuckets(), &rc.pipeline.open.index)
-	if !rc.env.Planted("scan-outlasts-write") {
+	if !plantedScanOutlastsWrite(rc.env) {
 		a.buckets.forget()
 	}
 	size := 0
@@ -207,9 +199,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	}
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
-		if rc.env.Planted("send-ungated") {
-			rc.outbox.Committed(e, math.MaxUint64)
-		} else {
+		if !rc.plantedSendBeforeCommit(e) {
 			rc.outbox.Recorded(e)
 		}
 	}
@@ -238,9 +228,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)
 	b.otherEffects = b.otherEffects || apply.HasOtherEffects(e)
 	b.urgent = b.urgent || !t.slow
-	if rc.env.Planted("ungated-reply") {
-		rc.ledger.answer(t.req, reply)
-	} else {
+	if !rc.plantedReplyBeforeCommit(t, reply) {
 		b.replies = append(b.replies, heldReply{t.req, reply})
 	}
 	for _, again := range t.again {
@@ -294,14 +282,14 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	if d == nil {
 		return causeOverhead + proto.Size(cause)
 	}
-	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
+	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !plantedCompensationLost(rc.env) {
 		back := answerTo(d, c.GetMethod(), c.GetPayload())
-		if rc.env.Writes(feature.RejectionsInSends) && !rc.env.Planted("rejection-lost") {
+		if rc.env.Writes(feature.RejectionsInSends) && !plantedRejectionLost(rc.env) {
 			back.Rejection = e.GetRejection()
 		}
 		e.Sends = append(e.Sends, back)
 	}
-	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !rc.env.Planted("reply-lost") {
+	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !plantedReplyLost(rc.env) {
 		// The reply moves into the send: it would be in the entry twice, and only the sender reads it.
 		e.Sends = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply()))
 		e.Reply = nil
@@ -413,22 +401,4 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 		}
 	}
 	return n * proto.Size(trace)
-}
-
-// plantScheduleDefects spoils the renewal of a schedule, if a simulation asks for that.
-func (rc *recorder) plantScheduleDefects(fired *messages.Fired, changes []*messages.TimerChange) {
-	for _, c := range changes {
-		timer := c.GetTimer()
-		if timer.GetCron() == "" || c.GetName() != fired.GetName() {
-			continue
-		}
-		if rc.env.Planted("schedule-zone-lost") {
-			timer.Zone = "UTC"
-		}
-		if rc.env.Planted("missed-runs-dropped") {
-			if schedule, err := cron.Parse(timer.GetCron(), timer.GetZone()); err == nil {
-				timer.Due = schedule.Next(time.Unix(0, rc.clock.Now())).UnixNano()
-			}
-		}
-	}
 }

@@ -158,9 +158,7 @@ func (rn *runner) start(a *activation) {
 		run.Turns[i].HasTasks = a.version == 0 && a.watchNeedsTasks(t) && rn.tasks.Has(a.pt, a.ID)
 		run.Turns[i].Trace = t.req.Call.GetTrace()
 		rn.contention.endWait(a.ID, t)
-		if i > 0 && rn.env.Planted("caller-of-batch") {
-			run.Turns[i].Caller, run.Turns[i].Claims = run.Turns[0].Caller, run.Turns[0].Claims
-		}
+		rn.plantedCallerOfBatch(run, i)
 	}
 	a.running, a.effectBytes = run, 0
 	rn.active.pool.Start(a, rn.env.Tick)
@@ -286,7 +284,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 // cancellations within a batch.
 func (rn *runner) dropCanceled(run *turnRun) {
 	run.requests = slices.DeleteFunc(run.requests, func(t *turn) bool {
-		if t.Task == nil || !rn.tasks.Ended(t.pt, attempt.TaskOf(t.req.Call.GetCause())) || rn.env.Planted("task-canceled-delivered") {
+		if t.Task == nil || !rn.tasks.Ended(t.pt, attempt.TaskOf(t.req.Call.GetCause())) || plantedTaskCanceledDelivered(rn.env) {
 			return false
 		}
 		rn.env.Reached("a task was canceled while its turn was queued")
@@ -315,10 +313,7 @@ func (rn *runner) finished(run *turnRun) {
 	if run.Detached || run.NotActivated {
 		rn.active.release(a)
 	}
-	if rn.env.Planted("turns-reordered") {
-		slices.Reverse(run.requests[run.taken:])
-		slices.Reverse(run.Turns[run.taken:])
-	}
+	rn.plantedTurnsReordered(run)
 	yielded := !run.Turns[0].Ran // so it has more to prepare, for any time
 	var unrun, failed []*turn
 	refused := false // the later turns have seen discarded effects
@@ -357,7 +352,7 @@ func (rn *runner) finished(run *turnRun) {
 		}
 	}
 	// These turns were queued before the batch locked the actor, so enqueue has not checked them for deadlocks.
-	if a.locked() && !rn.env.Planted("lock-queue-unchecked") {
+	if a.locked() && !plantedLockQueueUnchecked(rn.env) {
 		rn.checkQueue(a)
 	}
 	if (a.Started < rn.env.Tick || yielded) && len(a.queue) > 0 {
@@ -380,9 +375,7 @@ func (rn *runner) takeResult(run *turnRun, i int) {
 		rn.asks.memory.ended(t)
 	}
 	rn.recordResult(run.act, t, done)
-	if !t.Query() && done.Err == nil && rn.env.Planted("turns-repeated") {
-		rn.recorder.record(run.act, t, &done.Effects, &messages.Reply{})
-	}
+	rn.plantedTurnsRepeated(run, t, done)
 }
 
 // runsAgain handles the errors that another run of the turn can overcome, and reports whether the turn has one.

@@ -19,8 +19,8 @@ import (
 type cachedBuckets struct {
 	rows.Buckets
 	last atomic.Pointer[cachedScan]
-	// endsEarly is a planted defect.
-	endsEarly bool
+	// plantedEndsEarly is for planted.go.
+	plantedEndsEarly bool
 }
 
 // scanRange has the arguments of a scan.
@@ -101,7 +101,8 @@ func (b *cachedBuckets) extend(known *cachedScan, from, to []byte, visit func(ke
 		return more
 	})
 	if err == nil {
-		longer.whole = (more && !longer.full) || b.endsEarly
+		longer.whole = more && !longer.full
+		b.plantedScanEndsEarly(longer)
 		b.last.CompareAndSwap(known, longer)
 	}
 	return err

@@ -66,9 +66,7 @@ type sessionID struct {
 // get returns the session of a client, which may be new.
 func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	offset := pt.Offset
-	if ss.env.Planted("session-shared") {
-		offset = 0
-	}
+	ss.plantedSessionShared(&offset)
 	s := ss.byID[sessionID{offset, string(client)}]
 	if s != nil {
 		s.reused = true
@@ -125,7 +123,9 @@ func (ss *sessions) hasOnly(s *session, id *messages.RequestID) bool {
 	if s.replacesReply || (id.GetSequence() != 0 && !apply.IsClusterSession(s.Client)) {
 		return false
 	}
-	sole := (s.Answers.Count == 1 || ss.env.Planted("sole-answer-of-many")) && s.Answers.Get(id.GetSequence()) != nil
+	oneAnswer := s.Answers.Count == 1
+	ss.plantedSoleAnswerOfMany(&oneAnswer)
+	sole := oneAnswer && s.Answers.Get(id.GetSequence()) != nil
 	return sole && s.LowWater == max(id.GetLowWater(), 1) && ss.env.Writes(feature.SoleAnswers)
 }
 

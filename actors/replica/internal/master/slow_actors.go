@@ -18,7 +18,9 @@ import (
 // checkSlowActors handles the batches that still run at a tick.
 func (rn *runner) checkSlowActors() {
 	rn.longQueues = slices.DeleteFunc(rn.longQueues, func(a *activation) bool { return !a.hasLongQueue() })
-	asOne := rn.env.Planted("queue-timed-as-one")
+	if rn.plantedQueueTimedAsOne() {
+		return
+	}
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
 		if run.waitsUntil != 0 {
@@ -26,18 +28,20 @@ func (rn *runner) checkSlowActors() {
 			continue
 		}
 		ran := a.Ran(&run.Batch, rn.env.Tick)
-		switch {
-		case asOne && run.Begun():
-			ran = rn.env.Tick - a.Started
-		case run.Begun():
+		if run.Begun() {
 			run.Yield()
 			rn.takeFinished(run)
 		}
-		if ran > rn.turnTicks(a) {
-			rn.abortTurn(a)
-		} else if rn.isSlow(a) {
-			rn.freeQueries(a)
-		}
+		rn.checkSlowTurn(a, ran)
+	}
+}
+
+// checkSlowTurn aborts a turn that has run for too many ticks, or else frees the queries behind a slow one.
+func (rn *runner) checkSlowTurn(a *activation, ran uint64) {
+	if ran > rn.turnTicks(a) {
+		rn.abortTurn(a)
+	} else if rn.isSlow(a) {
+		rn.freeQueries(a)
 	}
 }
 

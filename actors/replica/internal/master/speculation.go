@@ -111,9 +111,7 @@ func (m *Master) reset() {
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER
 		decides := len(b.decided) > 0 // the next master decides again
-		if decides && m.env.Planted("prepared-refused") {
-			decides = false
-		}
+		m.plantedDecisionRefused(&decides)
 		if b.index != 0 || decides {
 			code = messages.Code_CODE_OUTCOME_UNKNOWN
 		}
@@ -128,11 +126,8 @@ func (m *Master) reset() {
 	m.redirectEventReads()
 	m.dedup.dropOutcomes()
 	m.failing.DropOperations(m.ledger.redirect)
-	unwritten := m.active.unwritten
+	defer m.plantedKeepSpeculation(m.active.unwritten)
 	m.speculate()
-	if m.env.Planted("keep-speculation") {
-		m.active.unwritten = unwritten
-	}
 }
 
 // ignoreResults makes every Result of the current speculation do nothing, and returns its part of the node's memory.

@@ -159,10 +159,7 @@ func (ts *transactions) logPrepared(p *preparedTurn, size int) {
 	b.prepared = append(b.prepared, p)
 	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
 	ts.recorder.appendUnanswered(t, e, size)
-	if ts.env.Planted("atomic-send-ungated") {
-		b.prepared = b.prepared[:len(b.prepared)-1]
-		ts.deliver(p)
-	}
+	ts.plantedAtomicSendUngated(p, b)
 }
 
 // committed continues the transactions of an entry that was just committed.
@@ -194,9 +191,7 @@ func (ts *transactions) advance() {
 		return
 	}
 	allowed := ts.mode.Allows(shared.ActivityBackground)
-	if ts.env.Planted("decision-in-pause") {
-		allowed = allowed || ts.mode.Is(shared.BlockPaused)
-	}
+	ts.plantedDecisionInPause(&allowed)
 	if !allowed {
 		return
 	}
@@ -244,7 +239,7 @@ func (ts *transactions) unlock(p *preparedTurn) {
 	a.prepared = nil
 	a.lockTime.add(min(time.Duration(ts.env.Cfg.Steady()-p.lockedAt), lockTimeMax))
 	ts.usage.Add(&ts.env.Prepared, -p.weight)
-	if p.decision.rejection != nil && !ts.env.Planted("aborted-state-kept") {
+	if p.decision.rejection != nil && !plantedAbortedStateKept(ts.env) {
 		ts.active.release(a) // its memory has the discarded effects
 	}
 	if span := p.turn.req.Span; span != nil {
@@ -295,11 +290,12 @@ func (ts *transactions) rejected(p *preparedTurn) *actors.Effects {
 	if a.version > 0 { // a timer would create the actor
 		done.Timers = protocol.RestartExpiry(a.timers, a.Behavior.ExpireAfter(), now)
 	}
-	if !ts.env.Planted("rejected-timer-kept") {
-		// If this node can't read the schedule, the timer stays due, and its next firing reports that.
-		advanced, _ := protocol.AdvanceTimer(a.timers, p.turn.Fired, now)
-		done.Timers = append(done.Timers, advanced...)
+	if plantedRejectedTimerKept(ts.env) {
+		return done
 	}
+	// If this node can't read the schedule, the timer stays due, and its next firing reports that.
+	advanced, _ := protocol.AdvanceTimer(a.timers, p.turn.Fired, now)
+	done.Timers = append(done.Timers, advanced...)
 	return done
 }
 
@@ -359,7 +355,7 @@ func (ts *transactions) load() error {
 	}
 	ts.numbers = atomicNumbers{first: ts.env.Group.First(), partitions: ts.state.Count(), reserved: reserved}
 	for _, stored := range list {
-		if ts.env.Planted("lock-forgotten") {
+		if plantedLockForgotten(ts.env) {
 			break
 		}
 		ts.env.Reached("a new master found a prepared turn")
@@ -381,7 +377,7 @@ func (ts *transactions) load() error {
 				return s.unreadable
 			}
 			s.seen, t.session = true, s
-			if !ts.env.Planted("prepared-not-running") {
+			if !plantedPreparedNotRunning(ts.env) {
 				s.running.Add(id.GetSequence(), t)
 			}
 		}
