@@ -159,7 +159,7 @@ func TestMessageGoesToTheCurrentCommandOfItsSubscription(t *testing.T) {
 	r := newRooms(t, shared.Limits{})
 	r.do("reader", "subscribe")
 	r.call(&messages.Call{Kind: "room", Key: "ann", Method: "Do", Payload: encode(wrapperspb.String("publish hello"))})
-	for len(r.inNetwork) > 0 {
+	for range r.whileInNetwork() {
 		if c := r.inNetwork[0].Call; c.GetKey() == "reader" && c.GetMethod() == "Do" {
 			c.Method = "Removed"
 		}

@@ -100,7 +100,7 @@ func TestLargeAnswersSlowTurnsDown(t *testing.T) {
 			calls = append(calls, f.call(command(strconv.Itoa(i), "Job", 0, 0)))
 		}
 		peak := 0
-		for len(f.inNetwork) > 0 {
+		for range f.whileInNetwork() {
 			f.deliverNext()
 			peak = max(peak, f.env.Asks.Load())
 		}

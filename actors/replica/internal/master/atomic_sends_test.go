@@ -159,7 +159,7 @@ func TestLowWaterPassesOnlyCommittedDecisions(t *testing.T) {
 	f.failOver()
 	wantNext("e", 46, 16)
 	wantExactly(t, "sessions without a lane", len(f.transactions.numbers.resumed), 0)
-	for len(f.inNetwork) > 0 {
+	for range f.whileInNetwork() {
 		f.endNextWith(messages.Code_CODE_OK)
 	}
 	wantNext("f", 61, 61)

@@ -107,7 +107,7 @@ func TestTurnsReturnFromAGateInOrder(t *testing.T) {
 	client = f.call(moveOf("a", "", 0))
 	f.call(atomicOf("z", "a", "b", 1, false))
 	third := f.call(sentByCounter("s", command("a", "Add", 100, 3)))
-	for len(f.inNetwork) > 0 {
+	for range f.whileInNetwork() {
 		f.endNextWith(messages.Code_CODE_OK)
 	}
 	wantStatuses(t, "4 14 114 115", first, second, third, client)

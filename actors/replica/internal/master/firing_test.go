@@ -255,8 +255,10 @@ func TestTimerWaitsWhileOtherWorkHasAllSlots(t *testing.T) {
 	p.ticks(1) // a master's first tick only loads timers
 	p.run(p.script("timer:a"))
 	var taken []shared.Slot
-	for slot, ok := p.firing.quota.Take(); ok; slot, ok = p.firing.quota.Take() {
+	slot, free := p.firing.quota.Take()
+	for range p.while("the quota still has slots", func() bool { return free }) {
 		taken = append(taken, slot)
+		slot, free = p.firing.quota.Take()
 	}
 	p.now += int64(time.Second)
 	p.StartWork()

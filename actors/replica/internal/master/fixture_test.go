@@ -3,6 +3,7 @@ package master
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
@@ -35,6 +36,29 @@ type fixture struct {
 	delivered []*messages.Call
 	// inNetwork are those of them that the test has not handled yet.
 	inNetwork []*call.Request
+	// received counts the master's messages since the last call of passes.
+	received int
+}
+
+// repeatsMax limits each loop that waits for the master, so that a livelock fails its test within seconds.
+const repeatsMax = 20_000
+
+// while repeats the body of a range loop as long as a condition holds. what describes that condition.
+func (f *fixture) while(what string, holds func() bool) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i := 0; holds(); i++ {
+			if i == repeatsMax {
+				f.t.Fatalf("%s: %s after %d passes", f.t.Name(), what, repeatsMax)
+			}
+			if !yield(i) {
+				return
+			}
+		}
+	}
+}
+
+func (f *fixture) whileInNetwork() iter.Seq[int] {
+	return f.while("calls are still in the network", func() bool { return len(f.inNetwork) > 0 })
 }
 
 // fakeLog commits entries and confirms the master at each pass, unless the test holds that back.
@@ -134,6 +158,12 @@ func (f *fixture) elect() {
 }
 
 func (f *fixture) receive(ctx actor.Context) {
+	// A mailbox that refills itself never returns to the test, and it would recover the panic of a failure. So the master
+	// gets no further messages, and passes reports the failure.
+	f.received++
+	if f.received > repeatsMax {
+		return
+	}
 	switch m := ctx.Message().(type) {
 	case *shared.Wakeup:
 		f.env.Woken = false
@@ -150,8 +180,13 @@ func (f *fixture) receive(ctx actor.Context) {
 
 // passes runs everything that needs no tick.
 func (f *fixture) passes() {
-	for busy := true; busy; {
+	f.received = 0
+	busy := true
+	for range f.while("the log is still busy", func() bool { return busy }) {
 		f.loop.Drain(nil)
+		if f.received > repeatsMax {
+			f.t.Fatalf("%s: the master is still busy after %d messages", f.t.Name(), repeatsMax)
+		}
 		checks, entries := f.log.checks, f.log.entries[f.state.Applied:]
 		if f.log.holdChecks {
 			checks = nil

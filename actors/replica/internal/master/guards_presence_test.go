@@ -93,7 +93,7 @@ func (r *rooms) do(key, text string) {
 
 // deliver loses the asks to the silent actor.
 func (r *rooms) deliver() {
-	for len(r.inNetwork) > 0 {
+	for range r.whileInNetwork() {
 		if r.inNetwork[0].Call.GetKey() == "silent" {
 			r.inNetwork = r.inNetwork[1:]
 		} else {

@@ -246,8 +246,10 @@ func (p *probe) wantSettled() {
 	for _, s := range p.sessions.byID {
 		p.want("running requests of a session", s.running.Count, 0)
 	}
-	for a, ok := p.active.pool.LeastRecent(); ok; a, ok = p.active.pool.LeastRecent() {
-		p.active.passivate(a)
+	for range p.active.pool.Len() {
+		if a, idle := p.active.pool.LeastRecent(); idle {
+			p.active.passivate(a)
+		}
 	}
 	p.want("actors that can't be passivated", p.active.pool.Len(), 0)
 }

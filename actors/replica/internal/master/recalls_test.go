@@ -32,7 +32,7 @@ func newSlowSubscriber(t *testing.T) *slowSubscriber {
 	s.relation = protocol.ParseTopicHeader(s.delivered[len(s.delivered)-1].GetCause().GetDelivery().GetCorrelationId()).Relation
 	s.host.Turns.Workers = &s.oneHeldJob
 	t.Cleanup(func() {
-		for s.job != nil {
+		for range s.while("the worker still has a job", func() bool { return s.job != nil }) {
 			s.finish()
 		}
 		if s.ledger.pending != 0 {

@@ -40,7 +40,7 @@ func newSlowReads(t *testing.T, count int) *slowReads {
 }
 
 func (s *slowReads) read() {
-	for len(s.waiting) > 0 {
+	for range s.while("states are still being read", func() bool { return len(s.waiting) > 0 }) {
 		s.waiting[0]()
 		s.waiting = s.waiting[1:]
 		s.passes()

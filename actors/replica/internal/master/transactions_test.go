@@ -73,7 +73,7 @@ func moveOf(key, others string, sequence uint64) *messages.Call {
 
 // deliverAll passes the submitted sends to the master, until none is left.
 func (f *fixture) deliverAll() {
-	for len(f.inNetwork) > 0 {
+	for range f.whileInNetwork() {
 		f.deliverNext()
 	}
 }

@@ -57,7 +57,8 @@ func TestTimeoutFailsOnlyItsTurnAndTheSendsBehindIt(t *testing.T) {
 		p.run(p.query()) // so that the others share a batch
 		got := p.submit(slow, p.script("a").sentBy("ann", 2, 0), p.script("b"))
 		p.hook = func() { p.wait(2 * time.Second) }
-		for job := worker.job; job != nil; job = worker.job {
+		for range p.while("the worker still has a job", func() bool { return worker.job != nil }) {
+			job := worker.job
 			worker.job = nil
 			job.Run()
 			job.Done()
