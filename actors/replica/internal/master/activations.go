@@ -67,8 +67,9 @@ type activation struct {
 	activatedAt   uint64
 	queue         []*turn
 	running       *turnRun
-	// wastedMessage is the number of the last recalled message whose repetition came too late for its result.
-	wastedMessage uint64
+	// uninterruptibleMessage is the number of the last recalled message whose result was discarded, because its repetition
+	// came too late. No recall interrupts the next run of that message; see recalls.go.
+	uninterruptibleMessage uint64
 	// prepared and readLocks lock the actor; see locks.go. It never has both.
 	prepared  *preparedTurn
 	readLocks []readLock

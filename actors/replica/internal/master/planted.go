@@ -147,7 +147,7 @@ func (rn *runner) plantedQueueTimedAsOne() bool {
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
 		if run.waitsUntil != 0 {
-			rn.checkRepetition(run)
+			rn.checkWaitingBatch(run)
 			continue
 		}
 		ran := a.Ran(&run.Batch, rn.env.Tick)

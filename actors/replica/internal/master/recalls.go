@@ -9,19 +9,23 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A topic's outbox recalls the messages of a slow subscriber, so that their stream continues; see outbox/recalls.go. The topic then
-// sends the first one again, alone. If each recall discarded the running turn, a slow handler would never finish. So:
+// A slow subscriber blocks the stream that carries its topic's messages. The topic's outbox then recalls these messages: it takes
+// them back, so that the stream continues; see outbox/recalls.go. Later the topic sends the first message again, alone. That
+// send is the message's repetition.
 //
-//  1. The recall returns the sends. A turn in the running batch stays there, without a request.
-//  2. The repetition of its message takes its place, and gets its result.
-//  3. If the handler returns first, the batch waits for that repetition.
+// If each recall discarded the running turn, a slow handler would never finish. So the handler keeps running:
+//
+//   - The recall returns the sends to the outbox. A turn in the running batch stays there, with a placeholder for its request.
+//   - If the repetition arrives while the handler runs, it replaces the recalled turn, and gets the handler's result.
+//   - If the handler returns first, its batch waits for the repetition.
 //
 // Any other result of a recalled turn is discarded. So the log only has sends that were taken back, and ordinary turns.
 
-// repetitionTicks limits the wait of step 3: two seconds. No recall then interrupts the next run of that message.
+// repetitionTicks limits how long a returned batch waits for a repetition: two seconds.
 const repetitionTicks = 40
 
-// awaitsRepetition reports whether step 2 applies to a turn. The effects of a larger batch include its acknowledgment.
+// awaitsRepetition reports whether a turn was recalled, and a repetition can still take its result. That holds only for a message
+// that its topic sent alone. The effects of several messages include their acknowledgment, which does not fit the repetition.
 func (t *turn) awaitsRepetition() bool {
 	if !t.recalled {
 		return false
@@ -30,18 +34,19 @@ func (t *turn) awaitsRepetition() bool {
 	return h.Alone()
 }
 
-// recall takes step 1, if the send that a request gives up waits for a busy actor.
-func (rn *runner) recall(recall *turn) {
-	a := rn.active.pool.Get(recall.actor())
+// recall returns a topic's sends to its outbox, if the send that the request gives up is queued or running at a busy actor.
+func (rn *runner) recall(request *turn) {
+	a := rn.active.pool.Get(request.actor())
 	if a == nil || a.running == nil {
 		return
 	}
-	ofTopic := func(t *turn) bool { return t.From() == recall.From() && !t.recalled }
-	isFirst := func(t *turn) bool { return ofTopic(t) && t.Delivery.GetSequence() == recall.Delivery.GetSequence() }
-	number := recall.topicHeader().Number
-	// A message whose repetitions always come too late would never finish. A probe has no number.
-	mayInterrupt := number == 0 || number != a.wastedMessage
-	if !slices.ContainsFunc(a.queue, isFirst) && !(mayInterrupt && slices.ContainsFunc(a.running.open(), isFirst)) {
+	ofTopic := func(t *turn) bool { return t.From() == request.From() && !t.recalled }
+	isGivenUp := func(t *turn) bool { return ofTopic(t) && t.Delivery.GetSequence() == request.Delivery.GetSequence() }
+	number := request.topicHeader().Number
+	// If its repetitions always came too late, a message would never finish. A probe has no number, and is always interrupted.
+	mayInterrupt := number == 0 || number != a.uninterruptibleMessage
+	recallable := slices.ContainsFunc(a.queue, isGivenUp) || (mayInterrupt && slices.ContainsFunc(a.running.open(), isGivenUp))
+	if !recallable {
 		return
 	}
 	rn.env.Reached("a topic recalled a message")
@@ -54,10 +59,10 @@ func (rn *runner) recall(recall *turn) {
 			rn.ledger.started(t.req)
 		}
 	}
-	rn.returnSendsBehind(a, recall)
+	rn.returnSendsBehind(a, request)
 }
 
-// replacesRecalled takes step 2, and reports whether a new turn is such a repetition.
+// replacesRecalled reports whether a new turn repeats a recalled turn of the running batch. If so, it takes that turn's place.
 func (rn *runner) replacesRecalled(a *activation, t *turn) bool {
 	if a.running == nil || !t.fromTopic() {
 		return false
@@ -80,7 +85,7 @@ func (rn *runner) replacesRecalled(a *activation, t *turn) bool {
 	return true
 }
 
-// waitsForRepetition starts step 3 for a batch that has returned, and reports whether that step applies.
+// waitsForRepetition reports whether a returned batch must wait for the repetition of a recalled turn. If so, it starts the wait.
 func (rn *runner) waitsForRepetition(run *turnRun) bool {
 	i := slices.IndexFunc(run.open(), (*turn).awaitsRepetition)
 	// A batch waits only once, and only for a turn that has a result to lose.
@@ -91,14 +96,18 @@ func (rn *runner) waitsForRepetition(run *turnRun) bool {
 	return true
 }
 
-// checkRepetition ends step 3 once the repetition has arrived, or is overdue.
-func (rn *runner) checkRepetition(run *turnRun) {
-	i := slices.IndexFunc(run.open(), (*turn).awaitsRepetition)
-	if !rn.mode.Allows(shared.ActivityRecord) || (i >= 0 && rn.env.Tick < run.waitsUntil) {
+// checkWaitingBatch finishes a batch that waits for a repetition, once the repetition has arrived or is overdue.
+func (rn *runner) checkWaitingBatch(run *turnRun) {
+	if !rn.mode.Allows(shared.ActivityRecord) {
 		return
 	}
-	if i >= 0 {
-		run.act.wastedMessage = run.open()[i].topicHeader().Number
+	// A repetition that has arrived has replaced its recalled turn.
+	if i := slices.IndexFunc(run.open(), (*turn).awaitsRepetition); i >= 0 {
+		if rn.env.Tick < run.waitsUntil {
+			return
+		}
+		// The result is discarded, so the next run of this message must be allowed to finish.
+		run.act.uninterruptibleMessage = run.open()[i].topicHeader().Number
 	}
 	run.Deliver()
 }

@@ -24,7 +24,7 @@ func (rn *runner) checkSlowActors() {
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
 		if run.waitsUntil != 0 {
-			rn.checkRepetition(run)
+			rn.checkWaitingBatch(run)
 			continue
 		}
 		ran := a.Ran(&run.Batch, rn.env.Tick)
