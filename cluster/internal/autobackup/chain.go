@@ -16,8 +16,8 @@ import (
 
 // This file has the ring owner's part of the archive: it starts, ends and prunes chains.
 
-// startWait limits how long a backup waits for a chain to start. The chain would not continue an earlier backup, so a
-// second one would follow.
+// startWait limits how long a due backup waits for its chain to start. A chain can't continue a backup that is older than
+// the chain, so a backup that did not wait would need a second backup after it.
 const startWait = 10 * time.Second
 
 // followSchedule takes the next step toward the chain that the schedule calls for. The table gets a chain first, so
@@ -29,23 +29,37 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 		return nil
 	}
 	schedule := plan.Schedule
-	epoch := table.GetArchive()
-	switch stored := s.GetProgress().GetEpoch(); {
-	case epoch != 0 && (plan.Ownership.Abandoning || plan.Ownership.Keeps(epoch)):
-		return setArchive(ctx, a.catalog, false)
-	case epoch == 0 && w.guard.role(plan) != backups.Owner:
-		return nil
-	case epoch == 0 && schedule.LogEvery() > 0 && table.GetRestoring() == 0:
-		return setArchive(ctx, a.catalog, true)
-	case epoch == 0, stored > epoch:
-		return nil
-	case stored == epoch && changesOnlyKeys(s, schedule) && feature.ArchiveRekeying.InUse(table):
-		return a.rekey(ctx, schedule.Recipients)
-	case schedule.LogEvery() == 0, stored == epoch && !writesFor(s, schedule):
-		return setArchive(ctx, a.catalog, false)
-	case stored == epoch && s.GetEvery() == int64(schedule.LogEvery()):
+	epoch := table.GetArchive() // names the current chain
+	if epoch == 0 {
+		// There is no chain. Only the owner of the location starts one, and not during a restore.
+		if w.guard.role(plan) == backups.Owner && schedule.LogEvery() > 0 && table.GetRestoring() == 0 {
+			return setArchive(ctx, a.catalog, true)
+		}
 		return nil
 	}
+	progressEpoch := s.GetProgress().GetEpoch()
+	started := progressEpoch == epoch
+	switch {
+	case plan.Ownership.Abandoning || plan.Ownership.Keeps(epoch):
+		// The chain belongs to a history that the cluster has left, so it must not grow.
+		return setArchive(ctx, a.catalog, false)
+	case progressEpoch > epoch:
+		// A newer chain has started, so this node's table is outdated.
+		return nil
+	case started && changesOnlyKeys(s, schedule) && feature.ArchiveRekeying.InUse(table):
+		// New keys need no new chain; see rekey.go.
+		return a.rekey(ctx, schedule.Recipients)
+	case schedule.LogEvery() == 0:
+		// The schedule no longer archives the log.
+		return setArchive(ctx, a.catalog, false)
+	case started && !writesFor(s, schedule):
+		// The location or the recipients have changed. This chain ends, and a later step starts the next one.
+		return setArchive(ctx, a.catalog, false)
+	case started && s.GetEvery() == int64(schedule.LogEvery()):
+		// The chain matches the schedule.
+		return nil
+	}
+	// Either the table's chain has not started yet, or only its interval has changed.
 	if err := a.files.createChain(ctx, schedule.Location, archive.ChainOf(table)); err != nil {
 		return err
 	}
@@ -62,6 +76,7 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 	return err
 }
 
+// setArchive asks the ring owner to give the table a new chain, or to end the table's chain.
 func setArchive(ctx context.Context, c catalog, on bool) error {
 	_, err := ringowner.SetArchive.Call(ctx, c, ring.TableKey, &messages.ArchiveRequest{On: on})
 	return err
@@ -114,11 +129,14 @@ func (w *writer) due(s *backups.ScheduleState) bool {
 	chain := w.chain(s).Base
 	switch {
 	case !s.Due(time.Now()):
+		// The schedule wants no backup now, but the chain may lack its base backup.
 		w.dueSince = time.Time{}
 		return s.NeedsBase(chain)
 	case s.Schedule.LogEvery() == 0 || chain.Running:
+		// The backup has no chain to wait for.
 		return true
 	case w.dueSince.IsZero():
+		// The backup starts to wait for its chain; see startWait.
 		w.dueSince = time.Now()
 	}
 	return time.Since(w.dueSince) > startWait
@@ -127,7 +145,8 @@ func (w *writer) due(s *backups.ScheduleState) bool {
 // sweepArchive deletes the segments that no backup needs. If the current chain has lost segments, it starts a new one.
 // It reports whether it ran out of time.
 func (w *writer) sweepArchive(ctx context.Context) (unfinished bool, err error) {
-	// The state is newer than the table, so it has every backup of a chain that has ended.
+	// The table is read before the schedule's state. So if the table shows that a chain has ended, the state has all
+	// backups of that chain.
 	table := w.cfg.Engine.Table()
 	if err := w.reload(ctx); err != nil {
 		return false, err
@@ -165,16 +184,17 @@ func (w *writer) sweepArchive(ctx context.Context) (unfinished bool, err error) 
 func isIntact(ctx context.Context, store archive.Store, c archive.Chain, chain backups.ChainState, s *backups.ScheduleState) (bool, error) {
 	base := s.LastGoodBase()
 	if chain.Base.Epoch != c.Epoch || base.Epoch != c.Epoch || !base.Running {
-		return true, nil
+		return true, nil // the last good backup needs no segment of this chain
 	}
+	// Only the first segment matters.
 	for o, err := range (&archive.Reader{Store: store, Chain: c}).Segments(ctx, base.Needs) {
 		return o.Time.Equal(base.Needs), err
 	}
 	return false, nil
 }
 
-// prune deletes only in the chains that the state has known. After the loss of the system partition, older ones belong
-// to backups that it has forgotten.
+// prune deletes the segments and the ended chains that no backup needs. It leaves the chains alone that the schedule's state
+// has never known: after the loss of the system partition, older chains belong to backups that the state has forgotten.
 func prune(ctx context.Context, store archive.Store, table *messages.Table, s *backups.ScheduleState) error {
 	chains, err := archive.Chains(ctx, store)
 	for _, c := range chains {
