@@ -10,9 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Together checks an answered read of one moment: at some moment during the call, the actors had the states that
-// give the replies, and none lacked its part of a committed transaction. call has the client, its caller, and the
-// positions and times of the call and its return.
+// Together checks the answer to a read of several actors at one moment. At some moment during the call, all actors must have
+// had the states that give the replies, and no actor may have lacked its part of a committed transaction. A moment is a
+// position in the order of all events. call has the client, its caller, and the positions and times of the call and its return.
 func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, answer *messages.TogetherReplies) bool {
 	queries := read.GetQueries()
 	replies := answer.GetReplies()
@@ -20,8 +20,9 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 		return a.violate(readIsOfOneMoment, call.Actor, call.ReturnTime, "%d queries got %d replies", len(queries), len(replies))
 	}
 	var ops []*consistency.Op
-	var holdsAt []func(moment int64) bool
+	var checks []replyCheck
 	var turns []TurnState
+	// Besides the start of the call, only the moments at which one of the actors changed are candidates.
 	moments := []int64{call.Call}
 	for i, q := range queries {
 		op := *call
@@ -40,10 +41,10 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 		}
 		turns = append(turns, path[from:to]...)
 		ops = append(ops, &op)
-		holdsAt = append(holdsAt, a.explainedAt(&op, path))
+		checks = append(checks, a.replyCheckOf(&op, path))
 	}
 	for _, moment := range slices.Backward(moments) {
-		if !slices.ContainsFunc(holdsAt, func(holds func(int64) bool) bool { return !holds(moment) }) && !splitsLocal(turns, moment) {
+		if allPass(checks, moment) && !splitsLocal(turns, moment) {
 			return true
 		}
 	}
@@ -54,9 +55,21 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 	return a.violate(readIsOfOneMoment, ops[0].Actor, call.ReturnTime, "no moment during the call explains these replies:%s", &text)
 }
 
-// explainedAt returns a function that reports whether a query has its answer at a position in the order of all events.
-func (a *Answers) explainedAt(op *consistency.Op, path []TurnState) func(moment int64) bool {
-	explained := map[int]bool{}
+// replyCheck reports whether a query could have got its reply at a moment.
+type replyCheck func(moment int64) bool
+
+func allPass(checks []replyCheck, moment int64) bool {
+	for _, passes := range checks {
+		if !passes(moment) {
+			return false
+		}
+	}
+	return true
+}
+
+// replyCheckOf returns the check of one query. path has the committed turns of the query's actor.
+func (a *Answers) replyCheckOf(op *consistency.Op, path []TurnState) replyCheck {
+	explained := map[int]bool{} // by the number of turns before the moment, because many moments share a state
 	return func(moment int64) bool {
 		n := countUntil(path, func(t TurnState) bool { return t.before > moment })
 		if _, known := explained[n]; !known {
@@ -71,7 +84,7 @@ func (a *Answers) explainedAt(op *consistency.Op, path []TurnState) func(moment 
 func (a *Answers) committedLock(actor actors.ActorID, later []TurnState, moment int64) *lock {
 	k := a.log.locks[actor]
 	if len(later) > 0 {
-		k = later[0].lock
+		k = later[0].lock // each turn records the lock that its actor had before it
 	}
 	if k == nil || k.commit == nil || k.commit.before > moment {
 		return nil
