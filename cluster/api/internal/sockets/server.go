@@ -121,7 +121,7 @@ func NewServer(cfg Config) *Server {
 		cfg: cfg, buffers: sched.NewBudget(cfg.Limits.BufferBytes), rooms: newRooms(cfg.Metrics),
 		open: map[*socket]struct{}{}, drained: make(chan struct{}),
 		writers:    starter{run: (*writer).run},
-		collectors: starter{run: (*writer).collected, pause: writePause / time.Duration(runtime.GOMAXPROCS(0)), waitMax: collectMax},
+		collectors: starter{run: (*writer).collected, pause: collectPerSocket / time.Duration(runtime.GOMAXPROCS(0)), waitMax: collectMax},
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.feeds = newEventFeeds(s.life, &s.cfg)

@@ -20,13 +20,19 @@ import (
 )
 
 const (
-	// A write costs much more than a message, so a socket collects broadcasts first: for writePause for each socket of the node that
-	// already does, divided by the cores. That limits the writes of a busy node, and hardly delays those of a quiet one.
-	writePause, collectMax = 400 * time.Microsecond, 30 * time.Millisecond
-	collectedUsually       = 8
-	// backlogMax limits the unsent broadcasts of a socket, and separately its unsent events. unreadMax limits its other messages.
+	// A write costs much more than a message, so a socket waits to collect broadcasts, and then writes them together. It waits for
+	//
+	//	collectPerSocket * (sockets of the node that are already waiting) / cores
+	//
+	// and at most for collectMax. So a busy node writes less often, and a quiet node adds almost no delay.
+	collectPerSocket = 400 * time.Microsecond
+	collectMax       = 30 * time.Millisecond
+	// broadcastsCapacity is the initial capacity of a socket's queue of broadcasts.
+	broadcastsCapacity = 8
+	// backlogMax limits the bytes of a socket's unsent broadcasts, and separately those of its unsent events.
 	backlogMax = 256 << 10
-	unreadMax  = 2 << 20
+	// unreadMax limits the bytes of its other unsent messages.
+	unreadMax = 2 << 20
 	// queuedBytes is what a message takes in a queue, besides its text.
 	queuedBytes = 64
 	// sendBufferBytes limits what the kernel buffers. Its default would keep minutes of old broadcasts for a slow listener.
@@ -65,12 +71,12 @@ type writer struct {
 	// sendsParts is set if the client has asked for parts instead of fragments.
 	sendsParts atomic.Bool
 
-	mu    sync.Mutex
-	tasks []func()
-	// unread is the size of the messages in tasks, and backlog that of broadcasts.
-	broadcasts      []outgoing
+	mu         sync.Mutex
+	tasks      []func()
+	broadcasts []outgoing
+	// unread is the size of the messages in tasks, and backlog the size of broadcasts.
 	unread, backlog int
-	// running is set while a goroutine writes. Broadcasts wait while collecting is set.
+	// running is set while a goroutine writes. Broadcasts wait while collecting is set. After stopped, no task runs.
 	running, collecting, stopped bool
 
 	// The goroutine that writes owns these. ended is set after an error, or the last frame.
@@ -82,13 +88,14 @@ type writer struct {
 	response *dispatch.Response
 }
 
-// do runs a function that may write, after those before it.
+// do queues a task, which may write. Tasks run one at a time, in order.
 func (w *writer) do(task func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.add(task)
 }
 
+// add is do for a caller that holds mu.
 func (w *writer) add(task func()) {
 	if w.stopped {
 		return
@@ -107,7 +114,7 @@ func (w *writer) send(id uint64, message any) {
 	}
 }
 
-// offer queues a message, unless the queue would exceed a limit. A short queue always takes one more.
+// offer queues a message, unless the queue would exceed a limit. A queue below the allowance takes a message of any size.
 func (w *writer) offer(o outgoing, limit int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -145,7 +152,7 @@ func (w *writer) broadcast(o outgoing) {
 		w.socket.account.release(oldest)
 	}
 	if w.broadcasts == nil {
-		w.broadcasts = make([]outgoing, 0, collectedUsually)
+		w.broadcasts = make([]outgoing, 0, broadcastsCapacity)
 	}
 	w.broadcasts = append(w.broadcasts, o)
 	w.backlog += o.bytes()
@@ -155,6 +162,7 @@ func (w *writer) broadcast(o outgoing) {
 	}
 }
 
+// collected ends the wait for more broadcasts. It writes them, unless a goroutine is already writing and will take them.
 func (w *writer) collected() {
 	w.mu.Lock()
 	idle := !w.running
@@ -165,11 +173,12 @@ func (w *writer) collected() {
 	}
 }
 
-// take returns all that waits, or nothing if the goroutine is to end.
+// take empties both queues. If nothing is ready to be written, it returns nothing, and the writing goroutine must end.
 func (w *writer) take() (tasks []func(), broadcasts []outgoing, backlog int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(w.tasks) == 0 && (w.collecting || len(w.broadcasts) == 0) {
+	broadcastsReady := len(w.broadcasts) > 0 && !w.collecting
+	if len(w.tasks) == 0 && !broadcastsReady {
 		w.running = false
 		return nil, nil, 0
 	}
@@ -186,11 +195,11 @@ func (w *writer) run() {
 		}
 		w.buffer = buffers.Get().(*bufio.Writer)
 		w.buffer.Reset(w)
-		for _, o := range broadcasts { // first, because a task may end their membership
+		for _, o := range broadcasts { // before the tasks, because a task may end the membership that a broadcast is for
 			w.message(o.id, o.text)
 		}
 		for _, task := range tasks {
-			if !w.stopped { // only a task sets it
+			if !w.stopped { // no lock is needed, because only a task sets stopped
 				w.runTask(task)
 			}
 		}
@@ -227,7 +236,7 @@ func (w *writer) Write(p []byte) (int, error) {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		sk.close(byUnread, nil)
-	case err != nil: // the reader may yet find the frame with which the client has closed the socket
+	case err != nil: // the client may have closed the socket, so the reader gets time to find its close frame
 		sk.conn.SetReadDeadline(time.Now().Add(closeTimeout))
 	}
 	return len(p), nil
