@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// An AmbiguityError is a value with several meanings, among which the file does not decide. The
-// answer applies to other rows too, so the import must not go on without it.
+// An AmbiguityError reports a value with several meanings, such as the date 01/02/2026, if the rest of the file does not show
+// which one is right. The same question applies to other rows, so the import stops until a flag answers it.
 type AmbiguityError struct {
 	// question is the same for all values that one answer explains.
 	question string
@@ -24,10 +24,11 @@ func ambiguous(question, format string, args ...any) error {
 	return &AmbiguityError{question, fmt.Sprintf(format, args...)}
 }
 
-// A choice collects which alternatives of one convention the values have proved.
+// A choice collects the evidence for one convention, such as the decimal separator. A value with only one meaning proves
+// an alternative: 1,5 proves the comma.
 type choice[T comparable] struct {
 	proved []T
-	// assumed is the alternative by which a value with several meanings was read.
+	// assumed is the alternative that was used to read an ambiguous value; zero if there was no such value.
 	assumed T
 }
 
@@ -65,7 +66,7 @@ func decide[T comparable](column, file *choice[T], fallback T) T {
 	case len(file.proved) > 0:
 		decided = file.only()
 	}
-	if cmp.Or(column.assumed, decided) != decided { // later rows of a stream have proved otherwise
+	if column.assumed != none && column.assumed != decided { // later rows of a stream contradict how earlier rows were read
 		return none
 	}
 	return decided
@@ -76,11 +77,13 @@ type conventions struct {
 	decimal choice[byte]
 	order   choice[DateOrder]
 	unit    choice[TimeUnit]
-	// whole means that a number has no separator, and padded that a number ends like 1.500. No program
-	// writes both with a decimal point.
-	whole, padded bool
-	// dated means that a time has a year with four digits. A stray number is then a bad row, and no convention.
-	dated bool
+	// hasInteger is set once a number has no separator, such as 750, and hasTrailingZero once a number ends like 1.500.
+	// A program that pads its fractions with zeros would have written 750.000. So if a column has both, its points may
+	// separate thousands.
+	hasInteger, hasTrailingZero bool
+	// hasFullYear is set once a time has a year with four digits. That shows how the column writes its times. A bare number
+	// or a year with two digits is then an error of its row, and not an ambiguity that stops the import.
+	hasFullYear bool
 }
 
 func (m *Mapper) conventionsOf(field protoreflect.FieldDescriptor) *conventions {
@@ -90,7 +93,7 @@ func (m *Mapper) conventionsOf(field protoreflect.FieldDescriptor) *conventions 
 	return m.columns[field]
 }
 
-// A doubt is a value that only the rest of the file can explain.
+// A doubt is an ambiguous value that the survey has met. Conclude reads it again, because later rows may explain it.
 type doubt struct {
 	line   int64
 	column column
@@ -129,7 +132,7 @@ func (m *Mapper) Survey(line int64, cells []string, object []byte) {
 	}
 }
 
-// observe reads a value only for what it proves, and keeps it if it is in doubt.
+// observe reads a value only to learn conventions from it. It keeps the first ambiguous value for each column and question.
 func (m *Mapper) observe(c column, text string, from origin) {
 	field := c.field.last()
 	e, ok := errors.AsType[*AmbiguityError](m.read(field, text, from))
@@ -143,14 +146,14 @@ func (m *Mapper) observe(c column, text string, from origin) {
 	}
 }
 
-// read converts the values that depend on conventions, and drops the result.
+// read parses a value that depends on conventions, and drops the result. Parsing records what the value proves.
 func (m *Mapper) read(field protoreflect.FieldDescriptor, text string, from origin) (err error) {
 	switch kind := scalarKind(field); {
 	case field.IsList() || text == "":
 	case isTimestamp(field):
 		_, err = m.time(field, text)
 	case isNumeric(kind) && isDigits(strings.TrimPrefix(text, "-")):
-		m.conventionsOf(field).whole = true
+		m.conventionsOf(field).hasInteger = true
 	case isNumeric(kind):
 		_, err = m.number(field, text, from)
 	}
@@ -179,17 +182,19 @@ func (m *Mapper) DecimalComma() bool {
 	return m.cfg.Decimal == ',' || slices.Contains(m.file.decimal.proved, ',')
 }
 
-// Flags returns the flags that state what the values have proved. A part of the file, such as its bad
-// rows, may lack those values.
+// Flags returns the flags that state the conventions which the file has proved. An import of a part of the file, such as
+// its bad rows, needs these flags, because that part may lack the values that gave the proof.
 func (m *Mapper) Flags() (flags []string) {
-	var numbers, dates bool
+	// A flag is needed only if some value was ambiguous.
+	var ambiguousNumbers, ambiguousDates bool
 	for _, c := range m.columns {
-		numbers, dates = numbers || c.decimal.assumed != 0, dates || c.order.assumed != ""
+		ambiguousNumbers = ambiguousNumbers || c.decimal.assumed != 0
+		ambiguousDates = ambiguousDates || c.order.assumed != ""
 	}
-	if separator := m.file.decimal.only(); separator != 0 && numbers {
+	if separator := m.file.decimal.only(); separator != 0 && ambiguousNumbers {
 		flags = append(flags, "--decimal", map[byte]string{'.': "point", ',': "comma"}[separator])
 	}
-	if order := m.file.order.only(); order != "" && dates {
+	if order := m.file.order.only(); order != "" && ambiguousDates {
 		flags = append(flags, "--date-format", string(order))
 	}
 	return flags

@@ -131,9 +131,9 @@ func (m *Mapper) withoutSeparators(c *conventions, text string, whole bool) (str
 		return point, nil
 	}
 	hasPoint := strings.Contains(text, ".")
-	c.padded = c.padded || (hasPoint && strings.HasSuffix(text, "0") && m.survey != nil)
+	c.hasTrailingZero = c.hasTrailingZero || (hasPoint && strings.HasSuffix(text, "0") && m.survey != nil)
 	var fallback byte
-	if hasPoint && !whole && !m.pointMayGroup && (!c.padded || !c.whole) {
+	if hasPoint && !whole && !m.pointMayGroup && (!c.hasTrailingZero || !c.hasInteger) {
 		fallback = '.' // 1.234, as every program writes it
 	}
 	separator := decide(&c.decimal, &m.file.decimal, fallback)

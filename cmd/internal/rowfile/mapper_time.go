@@ -73,7 +73,7 @@ var (
 func (m *Mapper) time(field protoreflect.FieldDescriptor, text string) (time.Time, error) {
 	t, zoned, ok := parseISO(text)
 	c := m.conventionsOf(field)
-	c.dated = c.dated || ok
+	c.hasFullYear = c.hasFullYear || ok
 	switch {
 	case ok && zoned:
 		return t, nil
@@ -150,7 +150,7 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 	last := p[4]
 	clock := p[5:]
 	dotted, order := separator[0] == '.', m.cfg.Order
-	c.dated = c.dated || len(a) == 4 || len(last) == 4
+	c.hasFullYear = c.hasFullYear || len(a) == 4 || len(last) == 4
 	switch {
 	case len(a) == 4 && isDigits(a):
 		order = YearFirst
@@ -178,7 +178,7 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 
 // unclear returns the error for a time that only a flag can explain.
 func (c *conventions) unclear(question, text string) error {
-	if c.dated && len(c.unit.proved) == 0 {
+	if c.hasFullYear && len(c.unit.proved) == 0 {
 		return errors.New(text)
 	}
 	return ambiguous(question, "%s", text)
