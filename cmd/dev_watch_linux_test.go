@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -192,8 +191,7 @@ func Workflow() *actors.Behavior { return workflow.Define(Trial, trial) }
 func TestWatch(t *testing.T) {
 	testkit.Slow(t)
 	// With -gcflags, the watcher uses the packages of 'go build', so this test needs no build cache of its own.
-	// CI's -toolexec would turn relinking off.
-	w := newWatched(t, "-gcflags= "+regexp.MustCompile(`'-toolexec.*'`).ReplaceAllString(os.Getenv("GOFLAGS"), ""))
+	w := newWatched(t, "-gcflags= "+os.Getenv("GOFLAGS"))
 	w.replace("behavior.go", "10 * time.Second", "100 * 24 * time.Hour")
 	writeFile(t, "trial.go", trialSource)
 	w.replace("main.go", "Behavior()}", "Behavior(), Workflow()}")

@@ -64,7 +64,7 @@ jobs:
       - id: cache
         uses: actions/cache/restore@v5
         with:
-          key: build-${{ steps.week.outputs.key }}-${{ hashFiles('**/go.sum', 'Makefile') }}
+          key: build-${{ steps.week.outputs.key }}-${{ hashFiles('**/go.sum', '.ci/run') }}
           restore-keys: build-${{ steps.week.outputs.key }}-
           path: ~/.cache/go-build
       - run: go clean -testcache

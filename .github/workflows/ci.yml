@@ -31,7 +31,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
       - run: go clean -testcache
-      - run: make test
+      - run: go test ./...
 
   # 'dev', a call, backups and restores, with a program that is built without cgo, as for a release.
   smoke:
@@ -55,7 +55,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache: false
-      - run: go test -count=1 -timeout 25m -v -run . ./internal/dev/smoke
+      - run: SLOW=1 go test -count=1 -timeout 25m -v ./internal/dev/smoke
       # These have code for each system.
       - run: go test -count=1 ./internal/files ./internal/machine
       - run: go test -count=1 -run 'SetAside|FilesCanBeMoved|SignalsOnWindows' ./cluster/storage ./cluster/chaos

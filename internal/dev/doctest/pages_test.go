@@ -234,19 +234,17 @@ func buildRingmaster(t *testing.T) string {
 
 // The README's main commands: one runs the tests, the other starts a cluster.
 const (
-	testCommand = "make test"
+	testCommand = "go test ./..."
 	mainCommand = "make dev"
 )
 
-// notRun lists commands that the test skips, with the reason.
-var notRun = map[string]string{
-	testCommand: "runs this test",
-}
+// runs is false for the README's test command, which would run this test again.
+func (c command) runs() bool { return c.page != "README.md" || c.text != testCommand }
 
 // expensive matches commands that compile a program, put a cluster under load, or need more than Go.
 var expensive = regexp.MustCompile(`^(go (build|run|test)|npm|ringmaster (bench|chaos|sim|dev --watch))\b`)
 
-// A class is the test that runs a session. All but the quick ones are left to 'make slow'.
+// A class is the test that runs a session. The tests of all but the quick ones are slow.
 type class int
 
 const (
@@ -262,7 +260,7 @@ func classOf(commands []command) class {
 		return forOperators
 	case strings.HasPrefix(page, "examples/"):
 		return long // most start a cluster, and the examples have quick tests of their own
-	case slices.ContainsFunc(commands, func(c command) bool { return expensive.MatchString(c.text) }):
+	case slices.ContainsFunc(commands, func(c command) bool { return c.runs() && expensive.MatchString(c.text) }):
 		return long
 	}
 	return quick
@@ -334,7 +332,7 @@ func runSession(t *testing.T, bin, dir string, commands []command) {
 			s.stop()
 			page = c.page
 		}
-		if notRun[c.text] == "" {
+		if c.runs() {
 			s.run(c)
 		}
 	}

@@ -34,12 +34,13 @@ func TestPlatformWindows(t *testing.T) {
 
 	// Wine's drive Z: is this machine's root.
 	program := buildForWine(p, "cmd/ringmaster")
+	t.Setenv("SLOW", "1") // for the smoke test
 	for _, test := range [][]string{
 		{"internal/files"},
 		{"internal/machine"},
 		{"cluster/storage", "-test.run=SetAside|FilesCanBeMoved"},
 		{"cluster/chaos", "-test.run=SignalsOnWindows"}, // Wine can't run 'chaos': it loses appends to a shared file
-		{"internal/dev/smoke", "-test.run=.", "-smoke.kill", "-smoke.program=Z:" + program},
+		{"internal/dev/smoke", "-smoke.kill", "-smoke.program=Z:" + program},
 	} {
 		tests := p.path(filepath.Base(test[0]) + ".test.exe")
 		testkit.Execute(t, "", "go", "test", "-c", "-o", tests, testkit.Module+"/"+test[0])

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/tools/txtar"
-
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -23,10 +21,11 @@ import (
 var notChecks = map[string][]string{
 	"runs other targets":      {"all", "check", "nightly"},
 	"a console block runs it": {"dev"},
+	"CI runs its command":     {"test"},
 	"builds or publishes":     {"build", "release", "publish", "image", "package"},
 	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench", "savinabench"},
-	"helps with the source":   {"help", "clean"},
-	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
+	"helps with the source":   {"help", "helpall", "clean"},
+	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "dashboard", "screenshots"},
 }
 
 // shell runs a script in the project's root, and returns its output and whether it succeeded.
@@ -90,7 +89,7 @@ func TestEveryCheckRuns(t *testing.T) {
 // The schedule for one machine and the jobs for GitHub both run each step once.
 func TestEveryStepRuns(t *testing.T) {
 	names := func(script string) []string {
-		return slices.Sorted(strings.FieldsSeq(withSteps(t, `report() { echo "$1"; }; `+script)))
+		return slices.Sorted(strings.FieldsSeq(withSteps(t, `execute() { echo "$1"; }; `+script)))
 	}
 	ci := names(`step() { [ "$1" != ci ] || echo "$3"; }; steps`)
 	nightly := names(`step() { [ "$1" = ci ] || echo "$3"; }; steps`)
@@ -98,9 +97,9 @@ func TestEveryStepRuns(t *testing.T) {
 		t.Fatalf("CI has the steps %v, and the nightly run %v", ci, nightly)
 	}
 	for script, want := range map[string][]string{
-		`schedule`:                  ci,
+		`schedule_ci`:               ci,
 		`run setup $(list_jobs ci)`: ci,
-		`schedule_night`:            nightly,
+		`schedule_nightly`:          nightly,
 		`run nightly`:               nightly,
 		`run $(list_jobs nightly)`:  nightly,
 	} {
@@ -127,22 +126,6 @@ func TestJobsFitGitHubsLimit(t *testing.T) {
 	}
 }
 
-func TestLastLinesNameTheFailure(t *testing.T) {
-	cases, err := txtar.ParseFile("testdata/failures.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range cases.Files {
-		log, _, _ := strings.Cut(string(c.Data), "=== failures\n")
-		if out, ok := shell(t, `.ci/explain sh -c 'printf %s "$0"; exit 1' "$1"`, log); ok || out != string(c.Data) {
-			t.Errorf("%s: succeeded: %t, with the output\n%swant\n%s", c.Name, ok, out, c.Data)
-		}
-	}
-	if out, ok := shell(t, `RUN= .ci/explain echo fine`); !ok || out != "fine\n" {
-		t.Errorf("a good command succeeded: %t, with the output %q", ok, out)
-	}
-}
-
 func TestStressStopsAtTheFirstFailure(t *testing.T) {
 	const thirdRunFails = `.ci/stress "$1" 1 sh -c 'echo ran; echo >>"$0"; [ $(wc -l <"$0") -ne 3 ]' "$2"`
 	for runs, want := range map[string]string{"2": "ran\nran\n", "5": "ran\nran\nran\nrun 3 of 5 failed\n"} {
@@ -152,82 +135,37 @@ func TestStressStopsAtTheFirstFailure(t *testing.T) {
 	}
 }
 
-func TestLargeProgramsAreLinkedOnce(t *testing.T) {
-	dir := t.TempDir()
-	const linker = `#!/bin/sh
-		echo linked
-		{ echo "$3"; head -c "$4" /dev/zero; } >"$2"
-		exit "$5"`
-	if err := os.WriteFile(filepath.Join(dir, "link"), []byte(linker), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	const script = `LINK_CACHE=$1 sh .ci/tool "$1/link" -o "$1/program" $2 && head -n 1 "$1/program"`
-	for i, c := range []struct{ args, want string }{
-		{"-buildid=a/x 30000000 1", "linked\n"},
-		{"-buildid=a/x 30000000 0", "linked\n-buildid=a/x\n"},
-		{"-buildid=b/x 30000000 0", "linked\n-buildid=b/x\n"},
-		{"-buildid=a/x 30000000 0", "-buildid=a/x\n"},
-		{"-buildid=c/x 30000000 0 -buildid=a/x", "linked\n-buildid=c/x\n"},
-		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
-		{"-buildid=small/x 1 0", "linked\n-buildid=small/x\n"},
-		{"-buildid= 30000000 0", "linked\n-buildid=\n"},
-	} {
-		if out, _ := shell(t, script, dir, c.args); out != c.want {
-			t.Errorf("link %d, with %s: got %q, want %q", i, c.args, out, c.want)
-		}
+// expectRun runs .ci/run with other steps, and checks its exit code and output.
+func expectRun(t *testing.T, steps, args string, code int, pattern string) {
+	t.Helper()
+	const script = `source .ci/run; set -u; check_machine() { :; }; logs=$1; eval "steps() { $2; }"; (main $3); echo "exit $?"`
+	out, _ := shell(t, script, t.TempDir(), steps, args)
+	if want := fmt.Sprintf(`(?s)%s\nexit %d\n$`, pattern, code); !regexp.MustCompile(want).MatchString(out) {
+		t.Errorf(".ci/run %s printed the following; want %q\n%s", args, want, out)
 	}
 }
 
-// runWithRecord returns a function that runs a variant of .ci/run and checks its result. Its runs share a record.
-func runWithRecord(t *testing.T, script string) func(args string, passes bool, pattern string) {
-	record := filepath.Join(t.TempDir(), "record")
-	return func(args string, passes bool, pattern string) {
-		t.Helper()
-		out, ok := shell(t, script, append([]string{"-r", record}, strings.Fields(args)...)...)
-		if ok != passes || !regexp.MustCompile(`(?s)`+pattern).MatchString(out) {
-			t.Errorf(".ci/run %s succeeded: %t; want %t and %q in:\n%s", args, ok, passes, pattern, out)
-		}
-	}
-}
-
-func TestRunReportsAndResumes(t *testing.T) {
-	fixed := filepath.Join(t.TempDir(), "fixed")
-	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
-		steps() {
-			step ci pair fixable 1 cat %q
-			step ci pair good 1 echo it ran
-			step ci alone stuck 0.001 sleep 60
-		}
-		main "$@"`, fixed)
-	expect := runWithRecord(t, script)
-	expect("good typo", false, `^[^=]*typo is not a set, job or step[^=]*$`)
-	expect("fixable", false, `=== why fixable failed\n.*\ncat: [^\n]*fixed[^\n]*\n0 passed, 1 failed\n$`)
-	expect("ci", false, `FAILED: fixable .*\nit ran\n.*passed: good \(\d+ s; CPU .*at its limit .*: stuck .*\n1 passed, 2 failed\n$`)
-	if err := os.WriteFile(fixed, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	expect("pair", true, `passed: fixable .*\npassed earlier: good\n.*\n2 passed, 0 failed\n$`)
+func TestRunReportsEachStep(t *testing.T) {
+	const steps = `step ci pair bad 1 cat no-such-file
+		step ci pair good 1 echo it ran
+		step ci alone stuck 0.001 sleep 60
+		step ci alone noisy 1 sh -c 'seq 100; echo "--- FAIL: TestA"; echo "  a_test.go:1: wrong"; seq 100; exit 1'`
+	expectRun(t, steps, "good typo", 2, `^typo is not a set, job or step of .ci/run`)
+	expectRun(t, steps, "good", 0, `\nit ran\npassed: good \(\d+ s; CPU .*\n1 passed, 0 failed, 0 skipped`)
+	expectRun(t, steps, "pair", 1,
+		`=== why bad failed[^\n]*\ncat: no-such-file.*FAILED: bad .*passed: good .*\n1 passed, 1 failed, 0 skipped`)
+	expectRun(t, steps, "alone", 1,
+		`=== why noisy failed[^\n]*\n--- FAIL: TestA\n  a_test.go:1: wrong\n.*at its limit .*: stuck .*\n0 passed, 2 failed, 0 skipped`)
 }
 
 func TestOfflineStepIsNeverPassed(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
-	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
-		export no_proxy='*'
-		steps() {
-			step nightly scan scan 1 .ci/online %s echo scanned
-			step nightly sim sim 1 echo '  a_test.go:1: covered: 3 seeds'
-		}
-		main "$@"`, server.URL)
-	runWithRecord(t, script)("scan", true, `\nscanned\n.*\n1 passed, 0 failed\n$`)
+	steps := `step nightly scan scan 1 env no_proxy='*' .ci/online ` + server.URL + ` echo scanned; step nightly sim sim 1 true`
+	expectRun(t, steps, "scan", 0, `\nscanned\n.*\n1 passed, 0 failed, 0 skipped`)
 	server.Close()
-	expect := runWithRecord(t, script)
-	expect("scan", false, `\n0 passed, 0 failed, 1 not run\n$`)
-	if out, _ := shell(t, "("+script+"); echo status $?", "scan"); !strings.HasSuffix(out, "status 77\n") {
-		t.Errorf("GitHub can't tell this from a failure:\n%s", out)
-	}
-	expect("scan sim", true, `\nNOT RUN: scan .*\npassed: sim .*; covered 3 seeds\n1 passed, 0 failed, 1 not run\n$`)
-	expect("scan sim", true, `\nNOT RUN: scan .*\npassed earlier: sim; covered 3 seeds\n`)
+	expectRun(t, steps, "scan", 77, `\n0 passed, 0 failed, 1 skipped`)
+	expectRun(t, steps, "scan sim", 0, `\nNOT RUN: scan [^\n]*\npassed: sim [^\n]*\n1 passed, 0 failed, 1 skipped`)
 }
 
 func TestSimulationsEndWithTheirBudgetOrAFailure(t *testing.T) {
@@ -250,16 +188,12 @@ func TestSimulationsEndWithTheirBudgetOrAFailure(t *testing.T) {
 func TestCheckSelectsWhatAChangeAffects(t *testing.T) {
 	testkit.Slow(t)
 	for _, test := range []struct{ files, want, not string }{
-		{
-			"cluster/gossip/any.go",
-			`make lint PACKAGES=./cluster/gossip\nmake test PACKAGES=.*\./cluster .*\./cmd .*\nmake slow SLOW_ONLY=./cluster/gossip\n$`,
-			`\./actors/ring |checkgenerate`,
-		},
-		{"cluster/gossip/any_test.go cmd/testdata/script/any.txtar", `make test PACKAGES=./cluster/gossip ./cmd\n`, `make clients`},
-		{"internal/dev/testkit/any.go", `make test PACKAGES=.*\./cluster/gossip `, `\./messages `},
-		{"internal/dev/writebench/any.go", `make lintmodules MODULES=internal/dev/writebench\n`, `peers`},
-		{"go.mod", `make test PACKAGES=\. \./actors .*\./messages`, `make slow`},
-		{"docs/operating/backup.md", `make test PACKAGES=\n.* -run TestConsoleBlocks/\^docs\$/\^operating\$/\^backup.md\n$`, `make lint`},
+		{"cluster/gossip/any.go", `^make lint PACKAGES=./cluster/gossip\ngo test ./...\nmake slow PACKAGES=./cluster/gossip\n$`, `python`},
+		{"cluster/gossip/any_test.go cmd/testdata/script/any.txtar", `make slow PACKAGES=./cluster/gossip ./cmd\n`, `make clients`},
+		{"internal/dev/writebench/any.go", `make lintmodules MODULES=internal/dev/writebench\n`, `peers|make slow`},
+		{"go.mod", `^go test ./...\n$`, `make slow`},
+		{"docs/operating/backup.md", `SLOW=1 .* -run TestConsoleBlocks/\^docs\$/\^operating\$/\^backup.md\n$`, `make lint`},
+		{"docs/tutorial/3-timer.md", ` -run TestConsoleBlocks/\^docs\$/\^tutorial\n$`, `make lint`},
 		{
 			"messages/log.proto clients/typescript/src/any.ts clients/python/any.py",
 			`(?s)make checkgenerate breaking\nmake checktypescript\nmake checkpython\n.*make clients`, `dashboardtest`,
