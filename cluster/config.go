@@ -195,11 +195,13 @@ type Config struct {
 	ReplicaLimits     replica.Limits
 	CoordinatorLimits coordinator.Limits
 	APILimits         api.Limits
-	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; more
-	// wait. One task name gets three quarters of them. Default 256: most tasks wait for the network and use little CPU time.
+	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; further ones wait. Tasks of one name may
+	// use three quarters of the limit, so that others can still run. Default 256: most tasks wait for the network and use little
+	// CPU time.
 	Works int
-	// Workers limits how many slow handlers run or wait for something at a time; more are queued. One
-	// kind gets three quarters of them. Default 1024: each costs a goroutine and its batch of turns.
+	// Workers limits how many slow handlers are in progress at a time, whether they compute or wait; further ones are queued.
+	// One kind may use three quarters of the limit, so that other kinds can still run. Default 1024: each costs a goroutine and
+	// its batch of turns.
 	Workers int
 	// Loops is the number of goroutines that run the node's groups. Each can use one core. Groups split until there is
 	// about one replica for each loop, and never merge. At most 64. Default: the number of cores from six on, at most 16.

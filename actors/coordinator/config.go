@@ -61,32 +61,29 @@ type Config struct {
 
 // Limits bound a coordinator's memory and waits. Zero fields mean the defaults.
 type Limits struct {
-	// MaxHeld is the number of requests that may wait for a master; further ones are
-	// rejected with CODE_OVERLOADED. The default of 4096 lasts for the 1.5 s of HoldFor
-	// at 2,700 requests per second. Requests that return from a lost master are kept
-	// beyond this limit; MaxInFlight bounds them.
+	// MaxHeld is the number of requests that may wait while their partition has no master; further ones are rejected with
+	// CODE_OVERLOADED. The default of 4096 lasts for the 1.5 s of HoldFor at 2,700 requests per second. Requests that were
+	// already on their way to the lost master may exceed this limit; MaxInFlight bounds them.
 	MaxHeld int
 	// MaxHeldBytes bounds the keys and payloads of these requests. Default: 16 MiB.
 	MaxHeldBytes int
-	// HoldFor is how long a request that certainly did not run waits for a master before
-	// it is answered with CODE_UNAVAILABLE. The default of 1.5 s is longer than an
-	// election timeout and keeps the promise of an answer within 2 s. Distant replicas add the round trips
-	// of their election.
+	// HoldFor is how long a request that certainly did not run waits for a master before it is answered with CODE_UNAVAILABLE.
+	// The default of 1.5 s is longer than an election timeout, and still gives the caller an answer within 2 s. If the replicas
+	// are far apart, the wait grows by the round trips of an election.
 	HoldFor time.Duration
-	// HoldBriefly is the same limit for a caller that can turn to other nodes. Default:
-	// 500 ms.
+	// HoldBriefly is the same limit for a caller that can try another node instead. Default: 500 ms.
 	HoldBriefly time.Duration
 	// MaxInFlight bounds the requests in flight at other nodes, and separately those at
 	// this node's replica. A transaction that has begun may exceed it. Default: 16384.
 	MaxInFlight int
-	// MaxNumbered bounds how far the coordinator's own numbers may run ahead of its
-	// lowest unanswered request; the partition keeps that many replies. Default: 4096.
+	// MaxNumbered limits how many later commands may start while an earlier one is unanswered. It applies to commands without a
+	// request ID, which the coordinator numbers so that it can retry them. The partition must keep the replies of all those
+	// later commands. Default: 4096.
 	MaxNumbered int
 	// Timeout is the deadline of requests that set none. Default: 5 s.
 	Timeout time.Duration
-	// TimeoutMax caps the deadlines that requests set. No attempt is made after that
-	// time, so it must stay far below the time for which partitions remember sessions
-	// (replica.Limits.SessionTTL). Default: 5 min.
+	// TimeoutMax is the longest timeout that a request can set. The coordinator retries a request until its timeout, and the
+	// partition must still recognize the last retry. So it must stay far below replica.Limits.SessionTTL. Default: 5 min.
 	TimeoutMax time.Duration
 }
 

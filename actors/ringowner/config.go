@@ -40,18 +40,16 @@ type Config struct {
 
 // Limits control the pace of an owner. Zero fields mean the defaults.
 type Limits struct {
-	// Interval is how often the owner checks the cluster. Default: 1 s, like the nodes'
-	// reports.
+	// Interval is how often the ring owner checks the cluster. Default: 1 s, the interval at which each member reports to it.
 	Interval time.Duration
-	// ReportAge is the maximum age of a member's newest report; a member without one is
-	// silent. Default: 3 s, so two reports may be lost.
+	// ReportAge is how long a member may send no report before it counts as silent. Default: 3 s, so two reports may be lost.
 	ReportAge time.Duration
 	// TransfersMax limits the mastership transfers in progress, and those started per
 	// Interval. Each one pauses its group for some milliseconds, so the default
 	// has little impact, and still balances 64 groups within six seconds: a quarter of the members, at least 4.
 	TransfersMax int
-	// TransferTimeout is when a transfer counts as failed. Default: 3 s; the master
-	// itself stops trying after one election timeout.
+	// TransferTimeout is the time after which a transfer of mastership counts as failed. Default: 3 s; the master itself stops
+	// trying after one election timeout.
 	TransferTimeout time.Duration
 	// BackoffMax limits the pause before a failed transfer is retried, which starts at
 	// Interval and doubles. Default: 1 min.
@@ -61,13 +59,13 @@ type Limits struct {
 	// below 8 MiB count in proportion to their size, empty ones as 1/32. Default: a quarter
 	// of the members, at least 4.
 	MovesMax int
-	// MovesPerNode limits the moves that copy to or from one node, or remove from it.
-	// Default: 2.
+	// MovesPerNode limits how many moves of replicas involve one node at a time, as their source or their destination. Default:
+	// 2.
 	MovesPerNode int
 	// SplitBytes is the size above which groups split. Default: 1 GiB.
 	SplitBytes int
-	// SplitAfter is how long a group must stay above SplitBytes. Default: 30 s, three
-	// estimates of the size: overwritten data counts until the store has compacted it.
+	// SplitAfter is how long a group must stay above SplitBytes before it splits. Overwritten data counts until the store has
+	// compacted it, so a size can be too high for a while. Default: 30 s, in which the size is estimated three times.
 	SplitAfter time.Duration
 	// MoveGiveUp is how long the destination of a move may be silent before the move is
 	// canceled. Default: 30 s, longer than a restart.
@@ -93,14 +91,14 @@ type Limits struct {
 	// LoadInterval is the minimum time between two exchanges of masterships because of
 	// load. Default: 30 s, which shows the effect of one exchange before the next.
 	LoadInterval time.Duration
-	// Reload is how often the table is read again even if it seems unchanged. Only owners change the table:
-	// this owner, or a predecessor whose last command was delayed. Default: 30 s.
+	// Reload is the interval at which the ring owner reads the ring's table again, even if it seems unchanged. A delayed command
+	// of the previous ring owner may have changed it. Default: 30 s.
 	Reload time.Duration
 	// FinalizeAfter is how long every member must have run a newer program before the
 	// upgrade is finalized. Default: 24 h, since most defects of a version appear within
 	// a day. Negative: only an operator finalizes.
 	FinalizeAfter time.Duration
-	// CallTimeout is how long the owner waits for a reply of the table. Default: 2 s.
+	// CallTimeout is how long the ring owner waits for a read or a change of the ring's table. Default: 2 s.
 	CallTimeout time.Duration
 }
 

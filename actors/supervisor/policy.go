@@ -12,8 +12,8 @@ type Policy struct {
 	// Intensity is the number of restarts of one child within Period; after the next
 	// failure the child stays stopped. Default: 5. Negative: no restarts.
 	Intensity int
-	// Period is the length of the sliding window. Default: 30 s. With Intensity 5 this
-	// allows a burst of five failures, but not one every six seconds.
+	// Period is the time in which restarts count toward Intensity. Default: 30 s. With Intensity 5, a child may fail five times
+	// in quick succession, but may not keep failing every six seconds.
 	Period time.Duration
 	// BackoffMin is the wait before the first restart within a period. It doubles for
 	// each further restart. Default: 50 ms, one tick.
@@ -23,8 +23,8 @@ type Policy struct {
 	// Jitter changes a wait randomly by up to this fraction, so that actors that failed
 	// together are not restarted together. Default: 0.2; negative: none.
 	Jitter float64
-	// StopWithin is how long after the wait a failed child may take to stop before it is
-	// abandoned. Default: 10 s.
+	// StopWithin is how long a failed child may still take to stop once its restart is due. Then the supervisor abandons it.
+	// Default: 10 s.
 	StopWithin time.Duration
 }
 

@@ -6,11 +6,12 @@ import (
 )
 
 const (
-	// StepsMax limits the steps of one round, not counting compensations that run. A [Map] is one step. A run that
-	// needs more uses [Workflow.Continue] or children.
+	// StepsMax limits the steps of a run, from its start or from its last [Workflow.Continue]. Compensations that run don't
+	// count, and a [Map] is one step. A run that needs more steps continues, or starts child runs.
 	StepsMax = 100_000
-	// JournalBytesMax limits the journal of one round: 1 GiB. A step counts for its messages and 256 bytes. No
-	// step or item starts beyond the limit, and those that have started always keep their results.
+	// JournalBytesMax limits the journal of a run, in which it stores its steps since its start or its last [Workflow.Continue].
+	// A step counts as its messages plus 256 bytes. Beyond the limit, no step or item starts; those that have started always
+	// keep their results.
 	JournalBytesMax = 1 << 30
 	// MessageBytesMax limits each input, result, signal and request: 2 MiB.
 	MessageBytesMax = 2 << 20
@@ -22,7 +23,7 @@ const (
 	DefaultConcurrency = 100
 	// ConcurrencyMax limits [Concurrency].
 	ConcurrencyMax = 10_000
-	// SignalsMax is the number of queued signals from which a run rejects those of clients.
+	// SignalsMax is how many signals may wait for a run to receive them. Beyond it, the run rejects the signals of clients.
 	SignalsMax = 1000
 	// DefaultRetention is the default of [Retention]: 7 days.
 	DefaultRetention = 7 * 24 * time.Hour

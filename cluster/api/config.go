@@ -103,17 +103,18 @@ type Limits struct {
 	// status 413. Default 1 MiB: messages of actors should be small, since each one is in
 	// memory and in the raft log.
 	BodyBytes int
-	// CallBytes limits the calls in flight of all clients, by their payloads and expected replies. Further
-	// calls wait, up to twice as many bytes; beyond that they get status 429. One end user may
-	// have a quarter. Large calls also wait while responses of four times as many bytes are unread. Default 96 MiB.
+	// CallBytes limits the memory of the running calls of all clients, counted as their payloads and expected replies. Further
+	// calls wait until the waiting ones have twice that size; beyond that, calls get status 429. One end user may use a quarter
+	// of the limit. Large calls also wait while clients have not read responses of four times that size. Default 96 MiB.
 	CallBytes int
-	// RequestBytes limits the requests that are still arriving, each counted as 32 KiB plus its body. Beyond it, those without
-	// progress for the longest time get status 429. It separately limits the requests over HTTP and gRPC that wait for a reply,
-	// each counted as 16 KiB. Half as much limits new connections, and a quarter the windows of HTTP/2. Default 256 MiB.
+	// RequestBytes limits the memory of the requests that are still arriving, each counted as 32 KiB plus its body. Beyond it,
+	// those that have made no progress for the longest time get status 429, so that slow senders can't fill the memory. Three
+	// further limits follow from it. Requests over HTTP and gRPC that wait for a reply may use the same amount, at 16 KiB each.
+	// Connections that have not sent a request yet may use half, and the receive buffers of HTTP/2 a quarter. Default 256 MiB.
 	RequestBytes int
 	// HeaderBytes limits the headers of a request. Default 64 KiB.
 	HeaderBytes int
-	// IdempotencyKeyBytes limits the header of that name. Default 256.
+	// IdempotencyKeyBytes limits the value of the header Idempotency-Key. Default 256.
 	IdempotencyKeyBytes int
 	// HeaderTimeout and BodyTimeout limit how long a request may take to arrive, so slow
 	// senders do not occupy connections. A larger body may take BodyTimeout for each
@@ -133,67 +134,70 @@ type Limits struct {
 	// StatusTimeout limits how long probes and status wait for the engine. Default 1 s.
 	StatusTimeout time.Duration
 
-	// LinkCalls limits the calls in flight on one link; more get CODE_OVERLOADED. Default
-	// 16384, the coordinator's own limit.
+	// LinkCalls limits the unanswered calls on one link, which is the connection of a Go client; further calls get
+	// CODE_OVERLOADED. Default 16384, the coordinator's own limit.
 	LinkCalls int
-	// LinkBytes limits the payloads in flight on one link in the same way. Default 64 MiB.
+	// LinkBytes limits the payloads of the unanswered calls on one link in the same way. Default 64 MiB.
 	LinkBytes int
-	// LinkFrameBytes limits one frame; a larger one closes the link. Default 4 MiB.
+	// LinkFrameBytes limits the size of one message on a link; a larger one closes the link. Default 4 MiB.
 	LinkFrameBytes int
-	// LinkUnread limits the replies that wait for a client to read them: above an eighth of
-	// it the node reads no more calls, above it the link is closed. All links together may have six times CallBytes,
-	// or half of LinkUnread if that is more. Default 64 MiB.
+	// LinkUnread limits the replies that wait for a Go client to read them. Above an eighth of the limit, the node stops reading
+	// that client's calls. Above the limit, it closes the link. The unread replies of all links together may take six times
+	// CallBytes, or half of LinkUnread if that is more. Default 64 MiB.
 	LinkUnread int
 	// LinkIdle closes a link after this time without data; idle clients send keepalives.
 	// Default 30 s.
 	LinkIdle time.Duration
-	// Links limits the links of the node. Default 4096.
+	// Links limits how many Go clients can be connected to the node. Default 4096.
 	Links int
 
 	// BatchCalls limits the calls in one batch, or in one message of a stream of calls. BodyBytes
 	// limits their size. Default 1024.
 	BatchCalls int
-	// BatchBytes limits the calls that all batches and streams have in flight, each counted as its
-	// payload plus 2 KiB. Beyond it, streams wait and calls in batches get CODE_OVERLOADED. It
-	// separately limits their unsent replies. One stream may use a quarter of each, and one end user
-	// a quarter of the replies. The buffers of all WebSockets have another such limit. Default 64 MiB.
+	// BatchBytes limits the memory of the unanswered calls of all batches and streams of calls, each counted as its payload plus
+	// 2 KiB. Beyond it, streams wait, and calls in batches get CODE_OVERLOADED. Their unsent replies have a separate limit of
+	// the same size, and so do the buffers of all WebSockets. One stream may use a quarter of the limits for calls and replies,
+	// and one end user a quarter of that for replies. Default 64 MiB.
 	BatchBytes int
 	// CallStreams limits the open streams of calls. Default 1024.
 	CallStreams int
 
-	// Watches limits the open watches over HTTP and gRPC. The watch of a kind polls every
+	// Watches limits the open event watches over HTTP and gRPC. A watch of a whole kind is expensive, because it asks every
 	// partition. Default 1024.
 	Watches int
 	// WatchBytes limits the events that all watches, including the watches of Go clients, read ahead while
 	// they catch up. Beyond this limit, each watch reads 32 KiB ahead, or one larger event. Default 16 MiB.
 	WatchBytes int
-	// WatchWait limits one long poll of a watch or live query, at most 20 s. Default 15 s: polls
-	// then cost nearly nothing while there are no changes.
+	// WatchWait is how long the node's request for an event watch or a live query waits at a replica for a change, before the
+	// node repeats it. It can be at most 20 s. Default 15 s: watches then cost nearly nothing while there are no changes.
 	WatchWait time.Duration
-	// Heartbeat is the interval of keepalives on a stream without events, for clients and
-	// proxies with an idle timeout. WebSockets get three times as many. Default 15 s.
+	// Heartbeat is the interval of keepalives on a stream without events, for clients and proxies with an idle timeout.
+	// WebSockets get them three times as often. Default 15 s.
 	Heartbeat time.Duration
 
-	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
-	// one over HTTP/1.1 also needs a file descriptor. It separately limits the WebSockets. Default 50000.
+	// LiveQueries limits the open live queries of all clients, including calls that wait for a condition or for the end of a
+	// run; more get status 429. Each one over HTTP/1.1 also needs a file descriptor. The number of WebSockets has a separate
+	// limit of the same size. Default 50000.
 	LiveQueries int
-	// LiveQueryHeap limits the memory of live queries, waits and their connections; more get status 429. It is at least
-	// enough for LiveQueries streams over HTTP/1.1 without TLS, which need the least. Default 1 GiB.
+	// LiveQueryHeap limits the memory of those live queries and waiting calls, including their connections; more get status 429.
+	// The node raises the limit if it would not suffice for LiveQueries streams of the cheapest sort, which is HTTP/1.1 without
+	// TLS. Default 1 GiB.
 	LiveQueryHeap int
-	// LiveQueryBytes limits the memory of the distinct requests that they follow. Default 256 MiB.
+	// LiveQueryBytes limits the memory of the requests of live queries. Clients that follow the same query share one request.
+	// Default 256 MiB.
 	LiveQueryBytes int
 	// WaitTimeoutMax is the longest timeout of a query with the parameter until, and the longest wait for a run. Default 24 h.
 	WaitTimeoutMax time.Duration
 
-	// UserRate limits the requests per second of one end user; more get status 429. A user may
-	// send twice as many at once, and have as many calls in flight. Default 50.
+	// UserRate limits the requests per second of one end user; more get status 429. After a pause, a user may send twice that
+	// number at once. Twice that number is also the limit for a user's unanswered calls. Default 50.
 	UserRate int
 	// UserStreams limits the open streams, waits and links of one end user; more get status 429.
 	// Default 32.
 	UserStreams int
 
-	// BackupIdle is how long the view of a partition stays open while its backup reads
-	// nothing. Default 1 min: until then the disk keeps overwritten data.
+	// BackupIdle is how long a node keeps a partition's data ready for a backup that has stopped reading it. Default 1 min:
+	// until then the disk keeps overwritten data.
 	BackupIdle time.Duration
 	// RestoreChunkBytes limits one chunk of a restored backup. Default 64 MiB: a chunk has at
 	// least one row, and a row can be a state or a reply of any size that a behavior allows.

@@ -42,8 +42,8 @@ type Config struct {
 	MemTableBytes int
 	// CacheBytes is the memory for blocks of table files. Default: 64 MiB.
 	CacheBytes int
-	// QueueBytesMax is the size of the queue at which Pressure is 1. The queue accepts
-	// more: callers must check Pressure first. Default: 64 MiB.
+	// QueueBytesMax is the size of the writes that may wait for the disk. At this size, Pressure is 1. The queue itself accepts
+	// more, so callers must check Pressure before they write. Default: 64 MiB.
 	QueueBytesMax int
 	// BatchBytesMax limits one Pebble batch. A longer queue becomes several batches with
 	// one sync. Default: 4 MiB.

@@ -36,7 +36,7 @@ func (c *spaceCollector) Collect(ch chan<- prometheus.Metric) {
 func newErasureGauge(cfg *Config) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "ringmaster_erasure_pending_seconds",
-		Help: "How long this node has known of an erasure whose data may still be in its files; 0: of none.",
+		Help: "How long this node has known of an erasure whose data may still be in its files; 0 without one.",
 	}, func() float64 {
 		var oldest time.Duration
 		for _, p := range cfg.Engine.Purges()[cfg.Self.GetNodeId()].GetPartitions() {

@@ -13,7 +13,7 @@ var (
 	memoryBudgetDesc   = desc("memory_budget_bytes", "Memory budget of the node (--memory).")
 	memoryEnforcedDesc = desc("memory_enforced", "1 if the budget covers the whole process, 0 if the node is embedded in another program.")
 	memoryShareDesc    = desc("memory_share",
-		"Part of their planned memory that active actors, unwritten rows and calls may take; below 1 while the heap is too full.")
+		"Factor on the memory limits of active actors, unwritten rows and calls; below 1 while the heap is too full.")
 )
 
 // Describe implements prometheus.Collector.

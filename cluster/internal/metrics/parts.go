@@ -23,7 +23,7 @@ var (
 	batchDesc    = desc("fsync_batch_writes", "Writes, of all partitions, that shared a batch.")
 	bytesDesc    = desc("storage_bytes", "Size of the store: its files, recent writes in memory, and queued writes.", "type")
 	logBytesDesc = desc("storage_log_bytes_total", "Bytes written to the write-ahead log.")
-	writesDesc   = desc("storage_writes_total", "Writes committed, each one whole or not at all.")
+	writesDesc   = desc("storage_writes_total", "Atomic writes that the store has committed.")
 	pressureDesc = desc("storage_queue_ratio", "Queued writes as a share of the limit.")
 
 	checkedDesc  = desc("storage_check_bytes_total", "Bytes that the disk check has read.")

@@ -23,10 +23,10 @@ const metricsTimeout = time.Second
 
 var (
 	epochDesc        = desc("ring_epoch", "Version of the ring's table that the node knows.")
-	levelDesc        = desc("ring_level", "Feature level that every member supports, by the table.")
-	movesDesc        = desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node.")
+	levelDesc        = desc("ring_level", "Feature level that every member supports.")
+	movesDesc        = desc("moves_under_way", "Partitions with replicas that move; the same on every node.")
 	memberStatesDesc = desc("member_standings",
-		"Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing")
+		"Members by state (drained, leaving, dead, quarantined); the same on every node.", "standing")
 	replicasDesc = desc("replicas", "Replicas on this node.", "role")
 	lackingDesc  = desc("partitions_under_replicated",
 		"Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes.")
@@ -37,8 +37,8 @@ var (
 	stoppedDesc   = desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts.")
 	decisionsDesc = desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event")
 
-	partitionsDesc    = desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node.")
-	lostDesc          = desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node.")
+	partitionsDesc    = desc("partitions", "Partitions of the cluster, including the system partition; the same on every node.")
+	lostDesc          = desc("partitions_lost", "Partitions without any replica after a recovery; the same on every node.")
 	leftoverDesc      = desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves.")
 	masterlessDesc    = desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait.")
 	masterChangesDesc = desc("master_changes_total",
@@ -49,7 +49,7 @@ var (
 	sendsDesc         = desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers.")
 	tasksDesc         = desc("tasks_unfinished", "Tasks of this node's actors that run or wait.")
 	pausedDesc        = desc("work_paused", "1 while a class of work (timers, tasks, "+
-		"subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work")
+		"subscriptions) is paused until 'ringmaster resume'; the same on every node.", "work")
 )
 
 // Describe implements prometheus.Collector.

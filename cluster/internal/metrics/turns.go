@@ -12,9 +12,10 @@ type turnsCollector struct{ turns *turnwatch.Node }
 
 var (
 	outcomesDesc = desc("turns_total", "Turns and queries that ended on this node.", "kind", "method", "cause", "outcome")
-	durationDesc = desc("turn_duration_seconds", "Time of the handlers of those turns and queries.", "kind", "method")
+	durationDesc = desc("turn_duration_seconds", "Time that the handler of one turn or query ran on this node.", "kind", "method")
 	incidentDesc = desc("turn_incidents_total",
-		"Turns that a rejected ask has dropped, refused watches, and turns that waited over a second for the memory of their asks.",
+		"Rare outcomes: a turn was dropped because its ask was rejected, a watch was refused, or a turn waited over a second for "+
+			"memory for its asks.",
 		"kind", "incident")
 )
 

@@ -61,8 +61,9 @@ const (
 	// workersQueued is how many batches of a kind may wait for a worker. Further ones are rejected,
 	// so that callers see an overload and the queue does not grow without limit.
 	workersQueued = 8192
-	// slotTime is how long a handler keeps its slot while a processor is idle, and how often that is
-	// checked. It is the delay that waiting handlers cause queued ones before more workers start.
+	// slotTime is how long queued handlers wait for a running one that does not compute. Only about as many slow handlers run as
+	// there are processors. If a processor stays idle for this time, a handler must be waiting for something, and another one
+	// starts.
 	slotTime = 2 * time.Millisecond
 	// busyCheckTime replaces slotTime between checks while all processors are busy. Each check then
 	// interrupts a handler, and is unlikely to find a free processor.

@@ -20,9 +20,12 @@ import (
 
 const limitsHead = `# Limits
 
-The limits and timeouts of behaviors and nodes. Those with a flag can also be set by [variables and files](configuration.md). The
-Go client has its own in the options of package {{client}}. Those with the flag {{--memory}} follow from the [memory budget](../operating/capacity.md#memory); their
-defaults here are about those of a budget of 2 GiB.
+This page lists the limits and timeouts of behaviors and nodes. The Go client has its own, in the options of package {{client}}.
+
+A limit with a flag can also be set by [a variable or a file](configuration.md). Where the flag is {{--memory}}, the node derives the limit
+from its [memory budget](../operating/capacity.md#memory), and the table shows about what a budget of 2 GiB gives. The sections from
+[Coordinator](#coordinator) on describe the engine's internals, which few users need to change. The [glossary](../glossary.md) and the
+[architecture's glossary](../../ARCHITECTURE.md#glossary) explain their terms.
 
 ## Behavior
 
@@ -31,12 +34,13 @@ others are fixed.
 
 `
 
-const replicaIntro = `Fields of {{cluster.Config.ReplicaLimits}}. A replica holds a [group](../concepts/cluster.md#groups) of partitions. The log, elections,
-snapshots and transfers belong to the group; sessions, sends and events to each partition. The partitions of a group pool
-{{Activations}}, {{Readers}}, {{Watches}} and {{KeptLogBytes}}: a group of 16 has 16 times the value.
+const replicaIntro = `Fields of {{cluster.Config.ReplicaLimits}}. A replica stores a [group](../concepts/cluster.md#groups) of partitions, which share
+one log and one master. The limits for the log, elections, snapshots and transfers therefore apply to the group, and those for sessions,
+sends and events to each partition. {{Activations}}, {{Readers}}, {{Watches}} and {{KeptLogBytes}} are stated for one partition, but the
+partitions of a group share them: a group of 16 has 16 times the value.
 
-The election timeout is between {{ElectionTicks}} and twice that. Ticks are shown with their time
-at the default {{TickInterval}}. If you change that, set {{Tick}} to the same value.`
+Replicas count time in ticks. The table shows how long the ticks take with the default {{TickInterval}} of the node. If you change
+{{TickInterval}}, set {{Tick}} to the same value.`
 
 // A limitSection shows the numeric fields of a struct, or a list of constants.
 type limitSection struct {
@@ -87,13 +91,14 @@ var limitSections = []limitSection{
 		folder: "actors/ringowner", typ: "Limits",
 		except: []string{"MovesMax", "TransfersMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
 	},
-	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
+	{title: "Supervision", intro: "How the engine restarts its own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{
 		title: "Workers", intro: "Workers run slow handlers outside the node's loop. [Node](#node) has their number; these are fixed.",
 		folder: "cluster/internal/runner", constants: []string{"workersQueued", "slotTime"},
 	},
 	{
-		title: "Links between nodes", intro: "These are fixed, except for the one with a flag.",
+		title: "Links between nodes", intro: "Two nodes exchange messages over several connections, called lanes, so that large " +
+			"messages don't delay urgent ones. These limits are fixed, except for the one with a flag.",
 		folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"},
 	},
 	{title: "Gossip", intro: "These are fixed.", folder: "cluster/gossip", typ: "Config", except: []string{"Boot"}},

@@ -32,8 +32,11 @@ Each node serves these metrics at {{GET /metrics}} on its client port, in Promet
 [Observe a cluster](../operating/observe.md) shows how to use them. A node also serves the standard {{go_*}} and {{process_*}}
 metrics.
 
-A metric with labels appears with its first series. For example, those of certificates need TLS, and those of subscriptions a
-subscription.
+A metric with labels is absent until it has a value. For example, the metrics of certificates appear only with TLS, and those of
+subscriptions only once there is a subscription.
+
+Most metrics describe only the node that serves them, so add up all nodes for a figure of the cluster. Where the meaning says "the same on
+every node", the metric describes the whole cluster; use {{max}} instead of {{sum}}.
 
 `
 

@@ -6,38 +6,39 @@ import "time"
 // are counted in ticks of the node. Partitions that share a log pool their activations, readers,
 // watches and kept log.
 type Limits struct {
-	// ElectionTicks without a message from a master make a slave stand for election; raft
-	// adds up to as much again at random. Default 12. Distant replicas add two round trips.
+	// ElectionTicks is how long a slave waits for a message from its master before it starts an election. Raft adds a random
+	// wait of up to the same length, so that two slaves rarely start together. Default 12. If the replicas are far apart, the
+	// wait grows by two round trips.
 	ElectionTicks int
-	// HeartbeatTicks between two heartbeats of a master; up to twice as many on an idle
-	// node. Default 3.
+	// HeartbeatTicks is the interval at which a master tells its slaves that it is alive. On an idle node, the interval may be
+	// twice as long. Default 3.
 	HeartbeatTicks int
-	// RoundsInFlight limits the proposals of a group that wait for their commit; further turns collect for the
-	// next proposal. Default 2: more rounds only make the entries smaller. A distant majority adds one for every 2 ms of its
-	// round trip.
+	// RoundsInFlight limits how many batches of turns of a group may wait for their commit at a time. Further turns form the
+	// next batch. Default 2: with more, the batches only get smaller. If the replicas are far apart, the limit grows by one for
+	// every 2 ms of the round trip to a majority.
 	RoundsInFlight int
-	// GatherAbove is the time to commit from which a node counts as loaded: then its masters
-	// wait for the next requests of the callers they just answered, so that one round serves
-	// them all. Default 1 ms; a quiet cluster on a good disk commits in less. Negative:
-	// never.
+	// GatherAbove is the commit time from which a node counts as busy. The masters of a busy node briefly wait for the next
+	// requests of the callers that they have just answered, so that one commit serves them all. Default 1 ms; a quiet cluster on
+	// a good disk commits in less. With a negative value, masters never wait.
 	GatherAbove time.Duration
-	// GatherMax limits that wait, which is the time to commit. Results of slow handlers wait
-	// up to twelve times as long, at most 48 ms, while more of them are queued for a worker. Many
-	// callers that are spread over four or more of a node's groups wait up to twice as long. Default 12 ms.
+	// GatherMax limits how long the masters of a busy node wait for further requests; see GatherAbove. They normally wait as
+	// long as a commit takes. If many callers are spread over four or more of the node's groups, they wait twice as long,
+	// because small entries cost more. While slow handlers are queued for a worker, the results of finished ones wait up to
+	// twelve times GatherMax, and at most 48 ms. Default 12 ms.
 	GatherMax time.Duration
-	// EntryBytes is the size at which a log entry is closed and the next one opened.
-	// Default 512 KiB.
+	// EntryBytes is the size at which a master stops adding turns to a log entry, and starts the next entry. Default 512 KiB.
 	EntryBytes int
-	// QueuedRequests limits the pending requests of a partition; further callers have to
-	// retry. As many again may come from sends, timers and tasks. While slow actors fill the
-	// limit, other actors get twice as much. Default 8192.
+	// QueuedRequests limits the requests of clients that wait or run in a partition; further callers have to retry. Sends,
+	// timers and tasks have a separate limit of the same size. Requests that are queued at other busy actors raise the limit, to
+	// at most twice its value, so that one slow actor does not block its whole partition. Default 8192.
 	QueuedRequests int
-	// Activations limits the active actors of a partition; the least recently used idle
-	// ones are passivated. Default 4096.
+	// Activations limits how many actors of a partition are in memory. Beyond it, the idle actors that have been unused longest
+	// are removed from memory; their next request loads them again. Default 4096.
 	Activations int
-	// ActivationBytes limits the memory of a node's active actors, by estimate: 3 KiB each, three times the state,
-	// the timers, and the latest writes to buckets. Those that answer stale queries get another quarter, and so do the filters
-	// of stored actors. Default 512 MiB: 100,000 actors with states of half a KiB take about 450 MiB.
+	// ActivationBytes limits the estimated memory of a node's active actors. An actor counts as 3 KiB, plus three times the size
+	// of its state, plus its timers and its latest writes to buckets. Two caches may each use a quarter of this limit in
+	// addition: the actors that answer stale queries, and the filters that tell without a disk read that an actor does not
+	// exist. Default 512 MiB: 100,000 actors with states of half a KiB take about 450 MiB.
 	ActivationBytes int
 	// IdleAfter is how long an actor stays in memory without requests; a behavior may
 	// override it. Default 10 minutes.
@@ -47,136 +48,136 @@ type Limits struct {
 	// TurnTicks is the time limit of a handler; then its turn is aborted and its callers
 	// get an error. Default 200, ten seconds.
 	TurnTicks uint64
-	// AgeTicks between two checks of the age of a replica's state when no request needs
-	// one. So it can answer stale queries, with their age, after the majority is lost.
-	// Default 600, half a minute.
+	// AgeTicks is the interval at which a replica checks how current its state is, even if no request needs to know. If the
+	// majority is lost later, the replica can thus still answer stale queries, and state their age. Default 600, half a minute.
 	AgeTicks uint64
-	// FlushTicks after its newest change a group writes its rows to the store; after
-	// any change, if committed states are being read or the log is too long. Default 20.
+	// FlushTicks is how soon a group that has stopped changing writes its committed changes from the log into the store's rows.
+	// A group that keeps changing does so at this interval only if its committed states are being read, or if its log is too
+	// long. Default 20.
 	FlushTicks uint64
-	// BusyFlushTicks between two writes of rows while a group changes all the time:
+	// BusyFlushTicks is the interval at which a group that changes all the time writes its rows. Waiting saves writes, because
 	// most changes are to actors that soon change again. Default 100.
 	BusyFlushTicks uint64
-	// FlushBytes of committed entries cause an earlier write of rows. Default 8 MiB.
+	// FlushBytes is the size of committed log entries at which a group writes its rows without waiting for those intervals.
+	// Default 8 MiB.
 	FlushBytes int
-	// UnwrittenBytes limits the committed effects of all groups of a node that are not written as rows
-	// yet; above it, the largest groups write theirs. It also limits their logs in memory, and one write of expired
-	// or erased sessions. The states behind small changes may exceed it by up to ActivationBytes. Default 96 MiB.
+	// UnwrittenBytes limits the memory of a node's committed changes that are not written as rows yet. Above it, the groups with
+	// the most such changes write theirs. The same limit applies to the logs that the groups keep in memory, and to one write
+	// that deletes expired or erased sessions. A small change keeps its actor's whole state in memory, so those states may
+	// exceed the limit by up to ActivationBytes. Default 96 MiB.
 	UnwrittenBytes int
-	// TaskBytes limits the memory of a node's attempts of tasks, by estimate: 16 KiB each, twice the request, and the
-	// result until it is committed. Further tasks wait on disk. One task name gets three quarters. Default 128 MiB.
+	// TaskBytes limits the estimated memory of the tasks that run on a node. An attempt counts as 16 KiB, plus twice its
+	// request, plus its result until that is committed. Further tasks wait on disk. Tasks of one name may use three quarters of
+	// the limit, so that others can still run. Default 128 MiB.
 	TaskBytes int
-	// WaitingTaskBytes limits the index of the tasks that wait at a node's masters, at 36 bytes each, or 72 with a limit
-	// by key. Turns that would start further tasks are refused. One task name gets three quarters. Default 128 MiB.
+	// WaitingTaskBytes limits the memory in which a node's masters list their waiting tasks. A task takes 36 bytes, or 72 if it
+	// has a limit by key. At the limit, turns that would start further tasks are refused. Tasks of one name may use three
+	// quarters of it. Default 128 MiB.
 	WaitingTaskBytes int
 	// SessionBytes limits the sessions and idempotency keys that a node's masters keep in memory, with their replies.
 	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
 	SessionBytes int
-	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 800 bytes for a small one.
-	// Further sends wait on disk, behind the earlier ones between the same partitions. Another three eighths ensure that
-	// stuck sends neither stop nor slow those between other partitions. Default 128 MiB.
+	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 800 bytes for a small one. Further
+	// sends wait on disk, and keep their order. Sends to a stuck receiver could fill this memory, so the node uses up to three
+	// eighths more to keep the sends between other partitions moving. Default 128 MiB.
 	SendBytes int
-	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
-	// of it stays on disk for each partition after the first. Default 1 MiB.
+	// LogBytes is how much of its log a group keeps in memory. The history of an actor is read from the log, and the partitions
+	// of a group share that log. So for each partition after the first, the group keeps another eighth of this size on disk.
+	// Default 1 MiB.
 	LogBytes int
-	// LogBytesMax is the most it keeps on disk for a slave that lags or is away; one that
-	// needs more gets a snapshot. It counts for each of up to 16 partitions. Default 16 MiB.
+	// LogBytesMax is how much log a group keeps on disk for a slave that lags or is down. A slave that has missed more gets a
+	// snapshot instead. The limit is multiplied by the number of the group's partitions, up to 16. Default 16 MiB.
 	LogBytesMax int
-	// KeptLogBytes is how much of its cut-off log a partition keeps in the store, on each
-	// node: 'ringmaster audit' can then prove older receipts by their entries.
-	// Default 0: fewer writes to the disk.
+	// KeptLogBytes is how much old log each replica keeps for each partition, although its changes are already written as rows.
+	// With that log, 'ringmaster audit' can check older receipts against their entries. Default 0: fewer writes to the disk.
 	KeptLogBytes int
-	// StoredReplyBytes limits the replies stored for retries; a retry of a request with a
-	// larger one learns that it was done, without the reply. Default 0: all are stored, or
-	// those of up to 4 KiB below feature level 7.
+	// StoredReplyBytes limits the size of a reply that is stored for retries. The retry of a request with a larger reply learns
+	// that the request ran, but does not get the reply. Default 0: all replies are stored. Until a cluster has feature level 7,
+	// only those of up to 4 KiB are.
 	StoredReplyBytes int
-	// SessionTTL is the minimum lifetime of an idle session, in nanoseconds of time
-	// measured by masters: a clock that jumps ends none. Default one hour.
+	// SessionTTL is how long, in nanoseconds, a partition at least remembers an idle client's requests, so that it recognizes
+	// their retries. Masters count the time that has passed, so a wall clock that jumps ends no session. Default one hour.
 	SessionTTL int64
-	// EventTTL is how long events are kept, in nanoseconds of time measured by masters: a
-	// clock that jumps removes none. Default 24 hours: a watcher may be away overnight.
+	// EventTTL is how long, in nanoseconds, events are kept. Masters count the time that has passed, so a wall clock that jumps
+	// removes no event. Default 24 hours: a watcher may be away overnight.
 	EventTTL int64
 	// EventsKept is the most events of a partition that are kept. Default 100,000, some
 	// tens of MiB.
 	EventsKept int
-	// Watches limits the open watches of a partition. Default 1024.
+	// Watches limits the open event watches of a partition. Default 1024.
 	Watches int
-	// LivePolls limits the long polls of live queries that wait at the masters of a node. A node
-	// sends one long poll for all its subscribers of a query. Default 100,000.
+	// LivePolls limits the live queries that wait for a change at the masters of a node. All clients of one node that follow the
+	// same query count as one. Default 100,000.
 	LivePolls int
-	// LiveBytes limits the memory of these long polls and their requests. Default 128 MiB.
+	// LiveBytes limits the memory of these waiting live queries, including their requests. Default 128 MiB.
 	LiveBytes int
-	// ScanRows and ScanBytes limit what one question reads, because it runs on the loop: a
-	// few milliseconds at most. Defaults 10,000 and 8 MiB.
+	// ScanRows and ScanBytes limit what a replica reads in one step of a list, an event watch or a change feed. The step delays
+	// the node's other work, so it must not take more than a few milliseconds. Defaults 10,000 and 8 MiB.
 	ScanRows, ScanBytes int
 	// UnusedIndexTicks is how long a master maintains an index that its program does not
 	// declare, before it drops it. The default is ten minutes.
 	UnusedIndexTicks uint64
-	// AnswerBytes limits the events in one answer. Default 1 MiB, well below what a link
-	// carries as one message.
+	// AnswerBytes limits what a replica returns in one step of a list, an event watch or a change feed. Default 1 MiB, well
+	// below the largest message between nodes.
 	AnswerBytes int
-	// Readers limits the activations that a partition keeps for queries away from the
-	// master. Default 256.
+	// Readers limits the actors that a replica keeps in memory for each partition to answer stale queries. Default 256.
 	Readers int
-	// SnapshotChunkBytes is the size of one piece of a snapshot. Default 256 KiB.
+	// SnapshotChunkBytes is the size of the pieces in which a master sends a snapshot, which is a copy of a group's rows for a
+	// new or lagging replica. Default 256 KiB.
 	SnapshotChunkBytes int
-	// SnapshotWindow is how many pieces may be in flight. Default 8.
+	// SnapshotWindow is how many pieces of a snapshot a master sends before it waits for an acknowledgment. Default 8.
 	SnapshotWindow int
-	// SnapshotBulkPieces is how many received pieces become one table file of the store. After a
-	// restart, up to that many are sent again. A snapshot starts with an eighth as many ordinary
-	// writes, so that a small one needs no file. Default 128, or 32 MiB.
+	// SnapshotBulkPieces is how many received pieces of a snapshot are written as one table file of the store. If the receiver
+	// restarts, up to that many are sent again. An eighth as many pieces at the start are stored as ordinary writes, so that a
+	// small snapshot needs no file of its own. Default 128, or 32 MiB.
 	SnapshotBulkPieces int
-	// SnapshotRate is how many bytes of snapshots a node sends in a second, in total.
-	// Default 32 MiB: a group of 2 GB takes a minute, a gigabit link and its disk keep
-	// three quarters of their capacity, and reading and writing the rows takes a fraction
-	// of a core. A row that would take over a quarter of SnapshotStallTicks exceeds the rate.
+	// SnapshotRate is how many bytes of snapshots a node sends in a second, in total. Default 32 MiB: a group of 2 GB takes a
+	// minute, a gigabit link and its disk keep three quarters of their capacity, and reading and writing the rows takes a
+	// fraction of a core. A very large row is sent faster, so that it never takes more than a quarter of SnapshotStallTicks.
 	SnapshotRate int
 	// SnapshotsSent is how many snapshots a node sends at a time; others wait. Default 2:
 	// one may be waiting for a slow slave.
 	SnapshotsSent int
-	// SnapshotsReceived is how many snapshots a node receives at a time; others are
-	// refused, and their masters retry. Default 1: one after the other they all finish as
-	// soon, and the first one sooner.
+	// SnapshotsReceived is how many snapshots a node receives at a time; others are refused, and their masters retry. Default 1:
+	// receiving several at once would not finish the last one sooner, and would delay the first.
 	SnapshotsReceived int
-	// SnapshotRepeatTicks without an answer make a master repeat what was not acknowledged.
-	// Default 20, a second: longer than a busy disk takes.
+	// SnapshotRepeatTicks is how long a master waits for an acknowledgment before it sends pieces of a snapshot again. Default
+	// 20, a second: longer than a busy disk takes.
 	SnapshotRepeatTicks uint64
-	// SnapshotStallTicks without progress end a snapshot on either side. Default 100, five
-	// seconds: five attempts to repeat.
+	// SnapshotStallTicks is how long a snapshot may make no progress before its sender or its receiver gives it up. Default 100,
+	// five seconds: time to send the pieces again five times.
 	SnapshotStallTicks uint64
 	// SnapshotAwayTicks is how long a snapshot waits on either side for a broken link or a
 	// restarting node. Default 600, half a minute: a restart takes seconds, and until then
 	// the sender's disk keeps the old rows.
 	SnapshotAwayTicks uint64
-	// SnapshotLogBytes is the most log that a group keeps on disk for slaves that receive a
-	// snapshot or catch up after one; without it, the slaves of a busy group would
-	// never catch up. During a move, every replica keeps it. Default 1 GiB.
+	// SnapshotLogBytes is the most log that a group keeps on disk for slaves that receive a snapshot. They need the entries that
+	// were written meanwhile, or they would never catch up with a busy group. During a move, every replica keeps that log,
+	// because any of them may become the master. Default 1 GiB.
 	SnapshotLogBytes int
-	// PanicsBeforeBackoff is how many panics and timeouts of an actor within a minute cause
-	// no pause; after that the actor backs off. Default 3.
+	// PanicsBeforeBackoff is how often the handlers of an actor may panic or time out within a minute. After further failures,
+	// the actor pauses before its next turn. Default 3.
 	PanicsBeforeBackoff int
-	// SendsWaiting is how many sends of an actor may be undelivered before it rejects
-	// commands of clients: a slow receiver throttles its senders' clients. Default 1024.
+	// SendsWaiting is how many undelivered sends an actor may have before it rejects the commands of clients. A slow receiver
+	// thus slows down the clients that cause its work. Default 1024.
 	SendsWaiting int
-	// SendWindow limits how far the deliveries to a partition run ahead of the oldest
-	// unconfirmed one; the receiver stores as many answers. Past a failing send, the window
-	// is 16 times as large. Default 1024.
+	// SendWindow limits how many sends one partition delivers to another while an earlier send is still unconfirmed. The
+	// receiving partition stores as many answers, to recognize repeated deliveries. If the earlier send keeps failing, the limit
+	// is 16 times as large, so that the failure delays other actors less. Default 1024.
 	SendWindow int
-	// SendsToOne limits the deliveries in flight from a partition to one actor, so that a
-	// slow one does not fill the window. An actor that handles more than that in a tick gets up to
-	// eight times as many. Default 64.
+	// SendsToOne limits the unconfirmed deliveries from one partition to one actor, so that a slow actor does not use up
+	// SendWindow. An actor that handles more sends than that in a tick gets up to eight times as many. Default 64.
 	SendsToOne int
 	// SendFailures is how often the handler of a send, a timer or a task's result may fail
 	// before the status reports it. A send with IfRejected then ends as rejected; all other
 	// work is kept and retried. With pauses that double from 100 ms, the default of 8 is
 	// about 25 s.
 	SendFailures int
-	// SendUnknown is how often a send with IfRejected is tried whose receiver's node lacks its
-	// kind or method. Default 80, about half an hour: a rolling upgrade that adds them may be
-	// in progress.
+	// SendUnknown is how often a send with IfRejected is tried while the receiver's node does not know its kind or method. Then
+	// it ends as rejected. Default 80, about half an hour: a rollout that adds the kind or method may be in progress.
 	SendUnknown int
-	// TellTicks is how long deliveries of sends may go unlogged when no other entry carries
-	// them. Default 20.
+	// TellTicks is how long a master waits for a log entry to which it can add the record that sends were delivered. Then it
+	// writes an entry for that record alone. Default 20.
 	TellTicks uint64
 	// PoisonAfter is how often the same request may make its handler panic or time out
 	// before it is quarantined for ten minutes. Default 3.
@@ -187,22 +188,21 @@ type Limits struct {
 	// transfer its mastership: each one delays requests. Default 40, twice the time limit
 	// of an attempt.
 	TransferPauseTicks uint64
-	// PromoteLag is how many committed entries a new replica may lack to get a vote, and
-	// any replica to count as caught up. Default 64: some rounds, far less than arrives
-	// within a heartbeat on a busy group.
+	// PromoteLag is how many committed entries a replica may lack and still count as caught up. A new replica gets its vote at
+	// that point. Default 64: the entries of a few commits, and far fewer than a busy group writes between two heartbeats.
 	PromoteLag uint64
-	// CheckTicks is how often a replica that the table no longer names asks whether it may
-	// be removed. Default 20, a second.
+	// CheckTicks is the interval at which a replica that is no longer assigned to its node asks whether it may delete itself.
+	// Default 20, a second.
 	CheckTicks uint64
 	// HoldTicks limits the pause of a group for a backup. Default 40, two seconds:
 	// callers wait, and most have a timeout of five.
 	HoldTicks int
-	// ArchiveLogBytes is the most log that a node keeps on disk for the archive until its store has it.
-	// Beyond it, the archive has a gap. With little disk space, a group keeps
-	// LogBytesMax. Default 1 GiB: as much as one move may keep.
+	// ArchiveLogBytes is the most log that a node keeps on disk while it waits to be written to the archive. Beyond it, the node
+	// drops log, and the archive has a gap. If disk space is low, a group keeps only LogBytesMax. Default 1 GiB, like
+	// SnapshotLogBytes.
 	ArchiveLogBytes int
-	// ArchiveWaitTicks is how long an erasure or the removal of a replica waits for the archive to get the
-	// entries that it deletes. Default 6000, five minutes: several times the longest interval of segments.
+	// ArchiveWaitTicks is how long an erasure, or the removal of a replica, waits for the archive to get the log entries that it
+	// is about to delete. Default 6000, five minutes: several times the longest interval at which nodes write to the archive.
 	ArchiveWaitTicks uint64
 }
 

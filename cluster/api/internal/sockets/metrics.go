@@ -20,7 +20,7 @@ func NewMetrics(relay Relay) *Metrics {
 		}),
 		members: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_socket_members",
-			Help: "Memberships in actors that this node's WebSockets hold.",
+			Help: "Presence memberships of this node's WebSockets.",
 		}),
 		closed: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "ringmaster_sockets_closed_total",
