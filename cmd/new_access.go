@@ -1,11 +1,22 @@
 package cmd
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 )
+
+// checkNoProjectAccess fails if dir has a file that writeProjectAccess would write.
+func checkNoProjectAccess(dir string) error {
+	for _, name := range []string{"access.yaml", "login.token", "admin.token"} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			return fmt.Errorf("%s already exists, and the page comes with its own; move it. Nothing was written", name)
+		}
+	}
+	return nil
+}
 
 // writeProjectAccess creates the access file of a project with a page, and tokens for its login and its developer.
 // The project's README has the equivalent commands.

@@ -41,6 +41,19 @@ func TestNewProjectPasses(t *testing.T) {
 	breakBehavior(t)
 }
 
+// An empty project passes vet and its tests before it has a behavior.
+func TestEmptyProjectPasses(t *testing.T) {
+	testkit.Slow(t)
+	t.Chdir(t.TempDir())
+	var out bytes.Buffer
+	if code := cmd.Run(t.Context(), []string{"new", "shop", "--empty"}, cmd.Streams{Out: &out, Err: &out}); code != cmd.ExitOK {
+		t.Fatalf("exit code %d: %s", code, out.String())
+	}
+	t.Chdir("shop")
+	goRuns(t, "vet", "./...")
+	goRuns(t, "test", "./...")
+}
+
 // breakBehavior adds a bug to the project's behavior. Its tests must find it.
 func breakBehavior(t *testing.T) {
 	t.Helper()

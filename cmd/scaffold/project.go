@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing/fstest"
 	"text/template"
@@ -22,6 +23,9 @@ import (
 
 //go:embed template
 var templates embed.FS
+
+// sampleTemplates make up the sample kind.
+var sampleTemplates = []string{"messages.proto.tmpl", "behavior.go.tmpl", "behavior_test.go.tmpl", "scenario.go.tmpl"}
 
 // Project describes a new project.
 type Project struct {
@@ -37,6 +41,8 @@ type Project struct {
 	Service bool
 	// Web adds a React page in the directory web, with a copy of the TypeScript package.
 	Web bool
+	// Empty leaves out the sample kind, with its messages, its test and its scenario.
+	Empty bool
 }
 
 // Library is the Ringmaster module of a project.
@@ -57,6 +63,9 @@ type File struct {
 
 // Check validates the project and sets defaults.
 func (p *Project) Check() error {
+	if p.Empty && (p.Kind != "" || p.Service) {
+		return errors.New("--kind and --service describe the sample kind, which --empty leaves out")
+	}
 	if p.Kind == "" {
 		p.Kind = p.Name
 	}
@@ -70,7 +79,7 @@ func (p *Project) Check() error {
 	if err := actors.ValidateKind(p.Kind); err != nil {
 		return fmt.Errorf("--kind: %w", err)
 	}
-	if p.Kind == actors.SystemKind {
+	if p.Kind == actors.SystemKind && !p.Empty {
 		return fmt.Errorf("the kind %q is reserved; choose another with --kind", p.Kind)
 	}
 	return checkModule(p.Module)
@@ -98,7 +107,7 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 		return nil, err
 	}
 	if p.Web {
-		mod = append(mod, "\nignore ./web\n"...) // some npm packages have Go files
+		mod = append(mod, "\n"+ignoreWeb+"\n"...)
 	}
 	files := []File{{"go.mod", mod}}
 	if sum != nil {
@@ -109,6 +118,9 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 		return nil, err
 	}
 	for _, name := range names {
+		if p.Empty && slices.Contains(sampleTemplates, path.Base(name)) {
+			continue
+		}
 		content, err := p.fill(name)
 		if err != nil {
 			return nil, err
@@ -150,7 +162,8 @@ func (p *Project) fill(name string) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	data := map[string]any{
-		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service, "Web": p.Web,
+		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service, "Web": p.Web, "Empty": p.Empty,
+		"WebIgnored": webIgnored,
 		"Hyphenated": strings.Contains(p.Kind, "-"), "Ringmaster": Ringmaster, "Package": strings.ReplaceAll(p.Name, "-", "_"),
 		// An image's name has no separators in a row or at its end.
 		"Image": strings.Join(strings.FieldsFunc(p.Name, func(r rune) bool { return r == '-' || r == '_' }), "-"),
@@ -166,6 +179,9 @@ func (p *Project) fill(name string) ([]byte, error) {
 
 // generated returns the Go code of the project's messages.
 func (p *Project) generated(ctx context.Context, files []File) ([]File, error) {
+	if p.Empty {
+		return nil, nil
+	}
 	root := fstest.MapFS{}
 	for _, f := range files {
 		root[f.Name] = &fstest.MapFile{Data: f.Content}

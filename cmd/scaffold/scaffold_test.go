@@ -69,6 +69,20 @@ func TestFiles(t *testing.T) {
 	}
 }
 
+func TestEmptyProjectHasNoSample(t *testing.T) {
+	sample := regexp.MustCompile(`(?i)tally|delta|"Add"|\bBehavior\(\)|behavior(_test)?\.go|scenario\.go|shop\.(proto|pb)`)
+	for _, web := range []bool{false, true} {
+		for name, text := range filesOf(t, scaffold.Project{Name: "shop", Empty: true, Web: web, Library: checkout(t)}) {
+			if name == "go.sum" || strings.HasPrefix(name, "web/ringmaster-client/") {
+				continue
+			}
+			if found := sample.FindString(name + "\n" + text); found != "" {
+				t.Errorf("%s mentions %q:\n%s", name, found, text)
+			}
+		}
+	}
+}
+
 func TestNamesReachWhereTheyBelong(t *testing.T) {
 	files := filesOf(t, scaffold.Project{Name: "my-shop", Kind: "basket", Module: "example.org/me/shop", Library: checkout(t)})
 	for name, want := range map[string]string{
@@ -89,7 +103,7 @@ func TestNamesReachWhereTheyBelong(t *testing.T) {
 // A test with a list of its own would skip the kinds and scenarios that a user adds to main.go.
 func TestGeneratedTestsUseTheProgram(t *testing.T) {
 	ownList := regexp.MustCompile(`Behavior\(\)|range scenarios`)
-	for _, p := range []scaffold.Project{{Name: "plain"}, {Name: "service", Service: true}, {Name: "web", Web: true}} {
+	for _, p := range []scaffold.Project{{Name: "plain"}, {Name: "service", Service: true}, {Name: "web", Web: true}, {Name: "bare", Empty: true}} {
 		p.Library = checkout(t)
 		files := filesOf(t, p)
 		if !strings.Contains(files["main.go"], "func main() { program().Main() }") {
@@ -141,6 +155,8 @@ func TestBadProjects(t *testing.T) {
 		{scaffold.Project{Name: "-x"}, "use only a-z"},
 		{scaffold.Project{Name: "shop", Kind: "My Kind"}, "--kind"},
 		{scaffold.Project{Name: "ring"}, "is reserved"},
+		{scaffold.Project{Name: "shop", Empty: true, Kind: "basket"}, "--empty leaves out"},
+		{scaffold.Project{Name: "shop", Empty: true, Service: true}, "--empty leaves out"},
 		{scaffold.Project{Name: "shop", Module: "shop"}, "example.com/shop"},
 		{scaffold.Project{Name: "shop", Module: "a b/c"}, "not a valid Go module path"},
 		{scaffold.Project{Name: "shop", Module: "/a/b"}, "not a valid Go module path"},
