@@ -310,9 +310,3 @@ var dependencies = []dependency{
 		"protocol scenarios as text",
 	},
 }
-
-// Limits for the stock program. Every user compiles its packages, and links them after each edit.
-const (
-	programModulesMax  = 96
-	programPackagesMax = 410
-)
