@@ -17,6 +17,7 @@ const leakPatience = 30 * time.Second
 
 // MainWithoutLeaks is a TestMain that fails if the tests leave a goroutine behind.
 func MainWithoutLeaks(m *testing.M) {
+	fixSeed()
 	code := m.Run()
 	if code == 0 {
 		if err := findLeaks(); err != nil {

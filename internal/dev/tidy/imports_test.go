@@ -7,6 +7,7 @@ import (
 	"io"
 	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -318,6 +319,27 @@ func TestImportChecksCatch(t *testing.T) {
 	} {
 		if len(got) > 0 {
 			t.Errorf("%s: false finding: %q", name, got)
+		}
+	}
+}
+
+func TestPropertyTestsHaveFixedSeeds(t *testing.T) {
+	hasProperties, fixesSeed := map[string]bool{}, map[string]bool{}
+	fixingMain := regexp.MustCompile(`testkit\.(Main|MainWithoutLeaks|RunWithFewCollections)\(m\)`)
+	for _, f := range testkit.SourceFiles(t) {
+		if f.Test() && strings.Contains(f.Text, "rapid"+".Check(") {
+			hasProperties[path.Dir(f.Path)] = true
+		}
+		if f.Test() && fixingMain.MatchString(f.Text) {
+			fixesSeed[path.Dir(f.Path)] = true
+		}
+	}
+	if len(hasProperties) == 0 {
+		t.Error("no property test was found")
+	}
+	for folder := range hasProperties {
+		if !fixesSeed[folder] {
+			t.Errorf("%s has property tests, so its TestMain must call testkit.Main", folder)
 		}
 	}
 }

@@ -1,0 +1,9 @@
+package memstore
+
+import (
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+)
+
+func TestMain(m *testing.M) { testkit.Main(m) }
