@@ -42,6 +42,7 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 				continue
 			}
 			found++
+			testkit.DependOn(t, "cmd")
 			dir := t.TempDir()
 			file := filepath.Join(dir, "main.go")
 			program := filepath.Join(dir, "program")

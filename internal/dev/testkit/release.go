@@ -39,7 +39,23 @@ func Build(t testing.TB, pkg string) string {
 // BuildAt is Build for a program that must outlast the test.
 func BuildAt(t testing.TB, pkg, program string) {
 	t.Helper()
+	DependOn(t, pkg)
 	Execute(t, "", "go", "build", "-o", program, Module+"/"+pkg)
+}
+
+// DependOn makes Go repeat the test when the source of a package changes, or that of its imports in this project. Go's cache of test
+// results knows the files that the test looks at, but not those that a compiler reads in another process.
+func DependOn(t testing.TB, pkg string) {
+	t.Helper()
+	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{$dir}}{{range .EmbedFiles}}{{"\n"}}{{$dir}}/{{.}}{{end}}{{end}}`
+	for name := range strings.Lines(Execute(t, "", "go", "list", "-deps", "-f", files, Module+"/"+pkg)) {
+		// For a directory, the cache records the sizes and times of all its files.
+		f, err := os.Open(strings.TrimSpace(name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = f.Close() // it was not even read
+	}
 }
 
 // A Release is the source of a release. Its directory is always the same, because that is part of the key in Go's build cache.
