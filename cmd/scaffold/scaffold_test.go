@@ -103,7 +103,9 @@ func TestNamesReachWhereTheyBelong(t *testing.T) {
 // A test with a list of its own would skip the kinds and scenarios that a user adds to main.go.
 func TestGeneratedTestsUseTheProgram(t *testing.T) {
 	ownList := regexp.MustCompile(`Behavior\(\)|range scenarios`)
-	for _, p := range []scaffold.Project{{Name: "plain"}, {Name: "service", Service: true}, {Name: "web", Web: true}, {Name: "bare", Empty: true}} {
+	for _, p := range []scaffold.Project{
+		{Name: "plain"}, {Name: "service", Service: true}, {Name: "web", Web: true}, {Name: "bare", Empty: true},
+	} {
 		p.Library = checkout(t)
 		files := filesOf(t, p)
 		if !strings.Contains(files["main.go"], "func main() { program().Main() }") {
