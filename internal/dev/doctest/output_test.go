@@ -54,7 +54,7 @@ func (c command) mask(line string) string {
 			}
 		}
 	}
-	return strings.ReplaceAll(string(masked), "...", anyValue)
+	return string(masked)
 }
 
 var anyValues = regexp.MustCompile(anyValue + "+")
