@@ -87,7 +87,7 @@ type Config struct {
 	// without Join; with Join 0, which never forms a cluster.
 	Expect int
 	// Partitions is the number of partitions, fixed when the cluster forms. Default 256:
-	// enough to balance 64 nodes. Lists and index lookups ask every partition.
+	// enough to balance 64 nodes. More partitions make lists slower.
 	Partitions int
 	// SeparateLogs gives each partition of a new cluster its own log. By default, partitions
 	// share a few logs, which is faster.
@@ -139,7 +139,7 @@ type Config struct {
 	GossipListen string
 	// Advertise is the host name or IP that nodes and clients use to reach this node.
 	// Default: the host that it listens on. If it listens on all, it chooses an address at
-	// each start; see docs/reference/operations.md#addresses-and-names.
+	// each start; see docs/operating/addresses.md.
 	Advertise string
 	// GossipAdvertise is the host name or IP that other nodes use for gossip. Set it to the
 	// node's IP if Advertise is a DNS name that may still have the node's previous IP when the
