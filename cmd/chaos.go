@@ -22,7 +22,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -410,8 +409,8 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 		lists.Faults = append(lists.Faults, item{name, about})
 	}
 	byName := func(x, y item) int { return cmp.Compare(x.Name, y.Name) }
-	listing.Sort(lists.Workloads, byName)
-	listing.Sort(lists.Faults, byName)
+	slices.SortStableFunc(lists.Workloads, byName)
+	slices.SortStableFunc(lists.Faults, byName)
 	names := cli.Names(slices.Concat(lists.Scenarios, lists.Workloads, lists.Faults), func(i item) string { return i.Name })
 	return env.Print(&cfg.out, lists, func(p *term.Page) {
 		if len(lists.Scenarios) > 0 {

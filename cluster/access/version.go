@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // version is one state of an access file. It does not change.
@@ -84,7 +82,7 @@ func (e *editor) replace(f *File) error {
 	for i := range e.file.Tokens {
 		at[e.file.Tokens[i].Hash] = i - len(e.file.Tokens)
 	}
-	tokens := listing.Sorted(slices.Values(f.Tokens), func(a, b Token) int { return at[a.Hash] - at[b.Hash] })
+	tokens := slices.SortedStableFunc(slices.Values(f.Tokens), func(a, b Token) int { return at[a.Hash] - at[b.Hash] })
 	if err := replaceList(e, tokensList, e.file.Tokens, tokens); err != nil {
 		return err
 	}

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/history"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -198,7 +198,7 @@ func (v *verification) sends() {
 	for r := range v.streams {
 		routes[r] = true
 	}
-	sorted := listing.Sorted(maps.Keys(routes), func(a, b route) int {
+	sorted := slices.SortedStableFunc(maps.Keys(routes), func(a, b route) int {
 		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
 	})
 	for _, r := range sorted {

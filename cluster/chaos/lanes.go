@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // lane has the faults of one node over time.
@@ -42,7 +40,7 @@ func (p *page) drawLanes() {
 		}
 	}
 	// Shorter names come first, so that n9 is above n10.
-	listing.Sort(p.Lanes, func(a, b *lane) int { return cmp.Or(len(a.Node)-len(b.Node), cmp.Compare(a.Node, b.Node)) })
+	slices.SortStableFunc(p.Lanes, func(a, b *lane) int { return cmp.Or(len(a.Node)-len(b.Node), cmp.Compare(a.Node, b.Node)) })
 	for _, e := range p.Events {
 		at := p.scale(e.At) / chartWidth * 100
 		if e.Kind == "start" {

@@ -12,7 +12,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -211,6 +210,6 @@ func (r *Result) mergeTimeline(next *Result, began time.Duration) {
 		o.From += began
 		r.Outages = append(r.Outages, o)
 	}
-	listing.Sort(r.Outages, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
+	slices.SortStableFunc(r.Outages, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
 	r.Outages = r.Outages[:min(len(r.Outages), outagesKept)]
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Result is the outcome of a run.
@@ -114,7 +113,7 @@ func (r *run) result() *Result {
 	if len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
 		res.Excerpts = []Excerpt{j.waited}
 	}
-	listing.Sort(res.Events, func(a, b Event) int { return int(a.At - b.At) })
+	slices.SortStableFunc(res.Events, func(a, b Event) int { return int(a.At - b.At) })
 	res.outages()
 	res.causesFirst()
 	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)

@@ -9,7 +9,6 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Second has the results of the calls that ended in one second of a run.
@@ -136,6 +135,6 @@ func (t *timeline) outage(actor string, from, length time.Duration) {
 		t.gaps = slices.Delete(t.gaps, i, i+1)
 	}
 	t.gaps = append(t.gaps, Outage{Actor: actor, From: from, For: length})
-	listing.Sort(t.gaps, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
+	slices.SortStableFunc(t.gaps, func(a, b Outage) int { return cmp.Compare(b.For, a.For) })
 	t.gaps = t.gaps[:min(len(t.gaps), outagesKept)]
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -28,7 +27,7 @@ func (s *Service) Alerts() []apitypes.Alert {
 			}
 		})
 	})
-	listing.Sort(alerts, func(a, b apitypes.Alert) int { return cmp.Compare(a.Message, b.Message) })
+	slices.SortStableFunc(alerts, func(a, b apitypes.Alert) int { return cmp.Compare(a.Message, b.Message) })
 	return alerts
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // alerts merges the alerts of all nodes with the partitions' alerts. Alerts about failing calls come first.
@@ -26,7 +25,7 @@ func (c *ClusterStatus) alerts(views map[string]*apitypes.Status, lost []uint64)
 	}
 	alerts = append(alerts, c.damageAlerts(views)...)
 	rank := map[bool]int{true: 0, false: 1}
-	listing.Sort(alerts, func(a, b apitypes.Alert) int {
+	slices.SortStableFunc(alerts, func(a, b apitypes.Alert) int {
 		return cmp.Or(cmp.Compare(rank[a.FailsCalls], rank[b.FailsCalls]), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Message, b.Message))
 	})
 	return slices.CompactFunc(alerts, func(a, b apitypes.Alert) bool { return a.Message == b.Message })

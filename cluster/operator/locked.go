@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // mergeLocked returns the locked actors of some nodes, the oldest first; nil if there are none. It needs no ring
@@ -27,7 +26,7 @@ func mergeLocked(views map[string]*apitypes.Status) *apitypes.LockedActors {
 	if all.Count == 0 {
 		return nil
 	}
-	listing.Sort(all.Oldest, func(a, b apitypes.LockedActor) int {
+	slices.SortStableFunc(all.Oldest, func(a, b apitypes.LockedActor) int {
 		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Actor, b.Actor))
 	})
 	return all

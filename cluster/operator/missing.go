@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Missing is a number of partitions that lack replicas for the same reason.
@@ -76,7 +75,7 @@ func (c *ClusterStatus) findMissing(want int) []Missing {
 	for _, g := range groups {
 		out = append(out, *g)
 	}
-	listing.Sort(out, func(a, b Missing) int {
+	slices.SortStableFunc(out, func(a, b Missing) int {
 		return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), slices.Compare(a.Nodes, b.Nodes), cmp.Compare(a.Why, b.Why))
 	})
 	return out

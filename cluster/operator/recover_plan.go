@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
@@ -220,7 +219,7 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 			}
 		}
 	}
-	listing.Sort(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // nameAsked lists the nodes that answered, except new ones with the names of lost members.

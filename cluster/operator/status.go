@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // ClusterStatus is a cluster as its nodes see it together.
@@ -190,7 +189,7 @@ func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[s
 		}
 		c.Members = append(c.Members, m)
 	}
-	listing.Sort(c.Members, func(a, b apitypes.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(c.Members, func(a, b apitypes.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
 	return up
 }
 
@@ -230,7 +229,7 @@ func (c *ClusterStatus) addHandlers(v *apitypes.Status) {
 		o.MeanMillis = (o.MeanMillis*float64(o.Turns) + h.MeanMillis*float64(h.Turns)) / float64(o.Turns+h.Turns)
 		o.Turns += h.Turns
 	}
-	listing.Sort(c.Handlers, func(a, b apitypes.HandlerStatus) int { return cmp.Compare(b.MeanMillis, a.MeanMillis) })
+	slices.SortStableFunc(c.Handlers, func(a, b apitypes.HandlerStatus) int { return cmp.Compare(b.MeanMillis, a.MeanMillis) })
 }
 
 // openStates are the states in which commands left the cluster. The newest table has all
@@ -278,7 +277,7 @@ func (c *ClusterStatus) findHot() []HotPartition {
 			hot = append(hot, HotPartition{ID: p.ID, Master: p.Master, CallsPerSec: p.CallsPerSec, Times: p.CallsPerSec / mean})
 		}
 	}
-	listing.Sort(hot, func(a, b HotPartition) int {
+	slices.SortStableFunc(hot, func(a, b HotPartition) int {
 		return cmp.Or(cmp.Compare(b.CallsPerSec, a.CallsPerSec), cmp.Compare(a.ID, b.ID))
 	})
 	return hot[:min(len(hot), hotShown)]

@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 const (
@@ -265,7 +264,7 @@ func failingOf(views map[string]*apitypes.Status) []Failing {
 			}
 		}
 	}
-	listing.Sort(list, func(a, b Failing) int {
+	slices.SortStableFunc(list, func(a, b Failing) int {
 		return cmp.Or(cmp.Compare(b.RestsMillis, a.RestsMillis), cmp.Compare(a.AgoMillis, b.AgoMillis), cmp.Compare(a.Actor, b.Actor))
 	})
 	return list[:min(len(list), failingMax)]

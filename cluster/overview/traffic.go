@@ -3,12 +3,12 @@ package overview
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/activity"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // traffic derives rates and latencies from the nodes' counters.
@@ -180,7 +180,7 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 		m.FailedPerSec = activity.ThreeDigits(m.FailedPerSec)
 		t.listed = append(t.listed, *m)
 	}
-	listing.Sort(t.listed, func(a, b Method) int {
+	slices.SortStableFunc(t.listed, func(a, b Method) int {
 		return cmp.Or(cmp.Compare(b.FailedPerSec, a.FailedPerSec), cmp.Compare(max(b.Failed, b.FailedTurns), max(a.Failed, a.FailedTurns)),
 			cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.P99Millis, a.P99Millis), cmp.Compare(b.HandlerMillis, a.HandlerMillis),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Method, b.Method), cmp.Compare(a.Source, b.Source))

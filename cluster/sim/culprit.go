@@ -9,7 +9,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -41,7 +40,7 @@ func (r *Result) suspects() []actors.ActorID {
 	named := func(among []actors.ActorID, name func(actors.ActorID) string) []actors.ActorID {
 		at := func(id actors.ActorID) int { return nameIn(r.culprit.Text, name(id)) }
 		list := slices.DeleteFunc(slices.Clone(among), func(id actors.ActorID) bool { return at(id) < 0 })
-		listing.Sort(list, func(a, b actors.ActorID) int { return at(a) - at(b) })
+		slices.SortStableFunc(list, func(a, b actors.ActorID) int { return at(a) - at(b) })
 		return list
 	}
 	if list := named(all, actors.ActorID.String); len(list) > 0 {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -71,7 +70,7 @@ func (r *damageRecords) list() []rows.Damage {
 	for _, name := range tables.Tables {
 		all = append(all, rows.Damage{From: []byte{prefixNode}, To: []byte{prefixNode + 1}, Cause: name + " is damaged beyond repair"})
 	}
-	listing.Sort(all, func(a, b rows.Damage) int { return bytes.Compare(a.From, b.From) })
+	slices.SortStableFunc(all, func(a, b rows.Damage) int { return bytes.Compare(a.From, b.From) })
 	return all
 }
 

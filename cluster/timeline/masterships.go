@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // burstGap ends a series of changes of masters. The ring owner transfers some every second.
@@ -48,7 +47,7 @@ func successions(changes []apitypes.MastershipChange) (list []apitypes.Mastershi
 func mastershipEvents(
 	changes []apitypes.MastershipChange, ofNodes []apitypes.TimelineEvent, q apitypes.TimelineQuery,
 ) []apitypes.TimelineEvent {
-	causes := listing.Sorted(slices.Values(ofNodes), func(a, b apitypes.TimelineEvent) int { return a.Time.Compare(b.Time) })
+	causes := slices.SortedStableFunc(slices.Values(ofNodes), func(a, b apitypes.TimelineEvent) int { return a.Time.Compare(b.Time) })
 	var bursts []*burst
 	var b *burst
 	for _, c := range successions(changes) {

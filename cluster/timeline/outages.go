@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // slack is how far apart in time nodes may observe the same change.
@@ -43,7 +42,7 @@ func nodeEvents(reports []*Report) []apitypes.TimelineEvent {
 			all = append(all, sighting{o, r.Node})
 		}
 	}
-	listing.Sort(all, func(a, b sighting) int {
+	slices.SortStableFunc(all, func(a, b sighting) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.observer, b.observer))
 	})
 	outages := outagesOf(all)

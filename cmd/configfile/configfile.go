@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )
 
@@ -56,7 +55,7 @@ func Parse(name string, text []byte) ([]Setting, []Problem, error) {
 	default:
 		return nil, nil, ErrFormat
 	}
-	listing.Sort(f.problems, func(a, b Problem) int { return a.Line - b.Line })
+	slices.SortStableFunc(f.problems, func(a, b Problem) int { return a.Line - b.Line })
 	return f.settings, f.problems, nil
 }
 

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // protobuf is the module that the generated code imports.
@@ -38,7 +37,7 @@ func (l Library) modFiles(module string) (mod, sum []byte, err error) {
 
 // modFile derives a go.mod from the checkout's go.mod.
 func (l Library) modFile(module string, from modFile) []byte {
-	listing.Sort(from.requires, func(a, b requirement) int { return cmp.Compare(a.Path, b.Path) })
+	slices.SortStableFunc(from.requires, func(a, b requirement) int { return cmp.Compare(a.Path, b.Path) })
 	var direct, indirect strings.Builder
 	fmt.Fprintf(&direct, "\t%s %s\n", Ringmaster, l.Version)
 	for _, r := range from.requires {

@@ -2,8 +2,7 @@ package apitypes
 
 import (
 	"cmp"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
+	"slices"
 )
 
 // ContendedActor has what the locks of an actor have cost in the last 10 to 20 seconds.
@@ -26,7 +25,7 @@ func MostContended(views map[string]*Status) []ContendedActor {
 	for _, v := range views {
 		list = append(list, v.Contended...)
 	}
-	listing.Sort(list, func(a, b ContendedActor) int {
+	slices.SortStableFunc(list, func(a, b ContendedActor) int {
 		return cmp.Or(cmp.Compare(b.WaitedMillis, a.WaitedMillis), cmp.Compare(a.Actor, b.Actor))
 	})
 	return list[:min(len(list), contendedMax)]

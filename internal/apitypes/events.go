@@ -2,9 +2,8 @@ package apitypes
 
 import (
 	"cmp"
+	"slices"
 	"time"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // RingEventView is a change of members or placement, with its reason.
@@ -93,7 +92,7 @@ func (v *RingEventView) InTimeline() TimelineEvent {
 
 // NewestFirst sorts events and returns the newest ones.
 func NewestFirst(events []TimelineEvent, limit int) []TimelineEvent {
-	listing.Sort(events, func(a, b TimelineEvent) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Text, b.Text)) })
+	slices.SortStableFunc(events, func(a, b TimelineEvent) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Text, b.Text)) })
 	return events[:min(len(events), limit)]
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,7 +53,7 @@ func JoiningOf(reported []*messages.JoiningNode, members []MemberStatus, table *
 			Stalled: n.GetNormalMs() > 0 && waited > int64(n.GetNormalMs()),
 		})
 	}
-	listing.Sort(list, func(a, b JoiningNode) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(list, func(a, b JoiningNode) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 

@@ -3,11 +3,11 @@ package apitypes
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -122,6 +122,6 @@ func planNodes(table *messages.Table, goals map[uint64][]*messages.ReplicaAddres
 		}
 		add(goal, func(n *PlanNode) *int { return &n.CopiesAfter }, func(n *PlanNode) *int { return &n.MastersAfter })
 	}
-	listing.Sort(nodes, func(a, b PlanNode) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(nodes, func(a, b PlanNode) int { return cmp.Compare(a.Name, b.Name) })
 	return nodes
 }

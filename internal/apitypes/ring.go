@@ -3,9 +3,9 @@ package apitypes
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,7 +82,9 @@ func RingOf(table *messages.Table, route *messages.Route) RingView {
 			WantedMasters: n.Masters, Masters: masters[n.NodeID],
 		})
 	}
-	listing.Sort(view.Nodes, func(a, b RingNode) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID)) })
+	slices.SortStableFunc(view.Nodes, func(a, b RingNode) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
+	})
 	return view
 }
 

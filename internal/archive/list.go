@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/messages"
@@ -47,7 +46,7 @@ func List(ctx context.Context, s Store) (all []Summary, err error) {
 			all = append(all, summary)
 		}
 	}
-	listing.Sort(all, func(a, b Summary) int { return b.RecoveryPoint.Compare(a.RecoveryPoint) })
+	slices.SortStableFunc(all, func(a, b Summary) int { return b.RecoveryPoint.Compare(a.RecoveryPoint) })
 	return all, nil
 }
 
@@ -134,7 +133,7 @@ func (s *Summary) Periods(all []backups.Entry) []Period {
 
 // Join sorts periods, the oldest first, and joins those that overlap or touch.
 func Join(periods []Period) (joined []Period) {
-	for _, p := range listing.Sorted(slices.Values(periods), func(a, b Period) int { return a.From.Compare(b.From) }) {
+	for _, p := range slices.SortedStableFunc(slices.Values(periods), func(a, b Period) int { return a.From.Compare(b.From) }) {
 		if last := len(joined) - 1; last < 0 || p.From.After(joined[last].To) {
 			joined = append(joined, p)
 		} else if p.To.After(joined[last].To) {

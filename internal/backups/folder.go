@@ -15,7 +15,6 @@ import (
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
@@ -124,7 +123,7 @@ func (f *Folder) listStore(ctx context.Context, folder string) (files []Object, 
 	for i := range folders {
 		folders[i] = strings.TrimPrefix(folders[i], top)
 	}
-	listing.Sort(files, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(files, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
 	slices.Sort(folders)
 	return files, folders, err
 }

@@ -14,7 +14,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
@@ -131,7 +130,7 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 	if i := slices.IndexFunc(refusals, func(err error) bool { return s3.HasCause(err, s3.Denied) }); i >= 0 && !anyRead {
 		return nil, refusals[i] // the credentials are the problem
 	}
-	listing.Sort(entries, func(a, b Entry) int { return cmp.Or(b.Time.Compare(a.Time), strings.Compare(b.Name, a.Name)) })
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Or(b.Time.Compare(a.Time), strings.Compare(b.Name, a.Name)) })
 	return entries, nil
 }
 

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -111,7 +110,7 @@ func (t *prefix) checkFree() error {
 // claimsOf returns the claims on the name of a backup, sorted by key.
 func claimsOf(ctx context.Context, p place, bucket *s3.Bucket) ([]s3.Object, error) {
 	objects, _, err := bucket.List(ctx, p.key+partialInfix)
-	listing.Sort(objects, func(a, b s3.Object) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(objects, func(a, b s3.Object) int { return strings.Compare(a.Key, b.Key) })
 	return slices.DeleteFunc(objects, func(o s3.Object) bool { return claimed(o) != p.key }), err
 }
 

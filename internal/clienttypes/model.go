@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -61,7 +60,7 @@ func newModel(behaviors []*actors.Behavior) *model {
 			}
 		}
 	}
-	listing.Sort(m.kinds, func(a, b kind) int { return cmp.Compare(a.name, b.name) })
+	slices.SortStableFunc(m.kinds, func(a, b kind) int { return cmp.Compare(a.name, b.name) })
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		m.declared = append(m.declared, found[name])
 	}

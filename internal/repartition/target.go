@@ -10,7 +10,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -124,7 +123,7 @@ func (t *target) nextChunk() *messages.BackupChunk {
 
 // finish adds the rows that summarize the others, and emits the last chunk.
 func (t *target) finish() error {
-	for _, id := range listing.Sorted(maps.Keys(t.indexes), func(a, b indexID) int {
+	for _, id := range slices.SortedStableFunc(maps.Keys(t.indexes), func(a, b indexID) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id))
 	}) {
 		old, count := t.indexes[id], t.actors[id.kind]

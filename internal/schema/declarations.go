@@ -13,7 +13,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -154,7 +153,7 @@ func distinct(list []*messages.Declaration) []*messages.Declaration {
 		return cmp.Or(cmp.Compare(a.GetKind(), b.GetKind()), cmp.Compare(a.GetSort(), b.GetSort()), cmp.Compare(a.GetName(), b.GetName()),
 			cmp.Compare(a.GetMessage(), b.GetMessage()), cmp.Compare(a.GetValue(), b.GetValue()))
 	}
-	listing.Sort(list, compare)
+	slices.SortStableFunc(list, compare)
 	return slices.CompactFunc(list, func(a, b *messages.Declaration) bool { return compare(a, b) == 0 })
 }
 

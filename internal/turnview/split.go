@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -166,7 +165,7 @@ func (f *SplitFinder) Find(logOf RecoveredLog) []SplitTransaction {
 			found = append(found, s)
 		}
 	}
-	listing.Sort(found, func(a, b SplitTransaction) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID)) })
+	slices.SortStableFunc(found, func(a, b SplitTransaction) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID)) })
 	return found
 }
 

@@ -2,12 +2,12 @@ package activity
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 )
@@ -45,6 +45,6 @@ func IncidentAlerts(name string, node *turnwatch.Node) (alerts []apitypes.Alert)
 				name, text.verb, english.Count(count, "turn"), of.Kind, text.why),
 		})
 	}
-	listing.Sort(alerts, func(a, b apitypes.Alert) int { return strings.Compare(a.Message, b.Message) })
+	slices.SortStableFunc(alerts, func(a, b apitypes.Alert) int { return strings.Compare(a.Message, b.Message) })
 	return alerts
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -97,7 +96,7 @@ type nodeStart struct {
 
 // deploysOf returns the first start of each rollout, oldest first. A node that joins with a known release starts no rollout.
 func deploysOf(starts []nodeStart) (deploys []apitypes.Deploy) {
-	listing.Sort(starts, func(a, b nodeStart) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(starts, func(a, b nodeStart) int { return a.Time.Compare(b.Time) })
 	known := map[string]bool{}
 	for _, s := range starts {
 		if !s.joins || !known[s.Release] {

@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // release is the sum of the nodes' records of a release.
@@ -116,7 +115,7 @@ func (r *release) view() apitypes.ReleaseView {
 
 // mergePeriods joins the overlapping periods of each executable.
 func mergePeriods(periods []apitypes.BuildPeriod) (merged []apitypes.BuildPeriod) {
-	listing.Sort(periods, func(a, b apitypes.BuildPeriod) int { return a.Started.Compare(b.Started) })
+	slices.SortStableFunc(periods, func(a, b apitypes.BuildPeriod) int { return a.Started.Compare(b.Started) })
 	for _, p := range periods {
 		i := slices.IndexFunc(merged, func(m apitypes.BuildPeriod) bool {
 			return m.Checksum == p.Checksum && (m.Ended.IsZero() || !m.Ended.Before(p.Started))
@@ -152,7 +151,7 @@ func compare(older, newer byMethod) []apitypes.MethodComparison {
 		list = append(list, m)
 	}
 	order := []string{failsMore, rejectsMore, slower, ""}
-	listing.Sort(list, func(a, b apitypes.MethodComparison) int {
+	slices.SortStableFunc(list, func(a, b apitypes.MethodComparison) int {
 		return cmp.Or(slices.Index(order, a.Change)-slices.Index(order, b.Change), cmp.Compare(b.New.Failed, a.New.Failed))
 	})
 	return list

@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
@@ -65,7 +64,7 @@ func (c *Cluster) Faults(ctx context.Context) []apitypes.NodeFault {
 			list[i].Fault = apitypes.FaultStop
 		}
 	})
-	listing.Sort(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
+	slices.SortStableFunc(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
 	return list
 }
 

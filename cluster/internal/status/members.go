@@ -12,7 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -62,7 +61,7 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 		former := m.Standing == apitypes.StandingFormer
 		return (former && !alive) || (foreign && !former && (!alive || !m.Linked))
 	})
-	listing.Sort(list, func(a, b apitypes.MemberStatus) int {
+	slices.SortStableFunc(list, func(a, b apitypes.MemberStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
 	})
 	return list

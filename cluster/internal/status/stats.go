@@ -2,6 +2,7 @@ package status
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -10,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -98,7 +98,7 @@ func (s *Stats) Failures() []apitypes.SupervisedStatus {
 	for _, child := range s.supervised {
 		out = append(out, *child)
 	}
-	listing.Sort(out, func(a, b apitypes.SupervisedStatus) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(out, func(a, b apitypes.SupervisedStatus) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -248,7 +247,7 @@ func (r *Reader) handlers() []apitypes.HandlerStatus {
 				apitypes.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
 		}
 	})
-	listing.Sort(list, func(a, b apitypes.HandlerStatus) int {
+	slices.SortStableFunc(list, func(a, b apitypes.HandlerStatus) int {
 		return cmp.Or(cmp.Compare(b.MeanMillis, a.MeanMillis), cmp.Compare(a.Kind+"/"+a.Method, b.Kind+"/"+b.Method))
 	})
 	return list

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -41,7 +40,7 @@ type Relations map[Relation]string
 
 // Without returns the sorted relations that another set lacks.
 func (all Relations) Without(other Relations) []Relation {
-	sorted := listing.Sorted(maps.Keys(all), func(a, b Relation) int {
+	sorted := slices.SortedStableFunc(maps.Keys(all), func(a, b Relation) int {
 		return cmp.Or(cmp.Compare(a.bucket, b.bucket), cmp.Compare(a.key, b.key))
 	})
 	return slices.DeleteFunc(sorted, func(r Relation) bool { return other[r] != "" })

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringmaster/ringmaster/cmd/configfile"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // CheckedFile is a configuration file with its mistakes.
@@ -51,7 +50,7 @@ func CheckSettings(name string, newTree TreeFunc) (*CheckedFile, error) {
 		v.Problems = append(v.Problems, configfile.Problem{Line: valid[at].Line, Key: valid[at].Key, Text: err.Error()})
 		valid = slices.Delete(valid, at, at+1)
 	}
-	listing.Sort(v.Problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
+	slices.SortStableFunc(v.Problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
 	return v, nil
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/configfile"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // FromFile sets the flags of c that have no source yet, and records theirs. It ignores settings
@@ -46,7 +45,7 @@ func FromFile(c *cobra.Command, file string, from SettingSources) error {
 		}
 		from[s.Key] = fmt.Sprintf("%s:%d", file, s.Line)
 	}
-	listing.Sort(problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
+	slices.SortStableFunc(problems, func(a, b configfile.Problem) int { return a.Line - b.Line })
 	var errs []error
 	for _, p := range problems {
 		errs = append(errs, errors.New(ProblemLine(file, &p)))

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
@@ -37,7 +36,7 @@ func (c *Checker) Findings(scanned bool) (list []Finding) {
 	for key, t := range c.tallies {
 		list = append(list, c.pairing.kinds[key.Kind].finding(key, t, scanned))
 	}
-	listing.Sort(list, func(a, b Finding) int {
+	slices.SortStableFunc(list, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Text, b.Text))
 	})
 	return list
@@ -114,6 +113,6 @@ func Misreads(old, now *schema.Program) (list []Misread) {
 			}
 		}
 	}
-	listing.Sort(list, func(a, b Misread) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject)) })
+	slices.SortStableFunc(list, func(a, b Misread) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Subject, b.Subject)) })
 	return slices.Compact(list)
 }

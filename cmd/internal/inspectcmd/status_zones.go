@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // zonesText prints which zones may fail, and where masters belong.
@@ -31,7 +30,8 @@ func zonesText(p *term.Page, zones []apitypes.ZoneHealth) {
 	default:
 		p.Linef("  zones: %s may fail, but not %s", strings.Join(may, " or "), strings.Join(mustNot, " or "))
 	}
-	for _, z := range listing.Sorted(slices.Values(zones), func(a, b apitypes.ZoneHealth) int { return a.MasterRank - b.MasterRank }) {
+	byRank := func(a, b apitypes.ZoneHealth) int { return a.MasterRank - b.MasterRank }
+	for _, z := range slices.SortedStableFunc(slices.Values(zones), byRank) {
 		if z.MasterRank > 0 {
 			preferred = append(preferred, z.Name)
 		}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +64,7 @@ func (r *Verdict) Add(findings ...Finding) {
 		}
 		r.Findings = append(r.Findings, f)
 	}
-	listing.Sort(r.Findings, func(a, b Finding) int {
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Check, b.Check),
 			cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Text, b.Text), cmp.Compare(a.Advice, b.Advice))
 	})

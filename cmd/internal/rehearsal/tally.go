@@ -2,10 +2,9 @@ package rehearsal
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"sync/atomic"
-
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Counts says how much a rehearsal has checked.
@@ -72,5 +71,5 @@ func (r *Rehearsal) addCounts(report *Report) {
 		c.(*counters).addTo(&report.Checked)
 		report.Kinds = append(report.Kinds, k)
 	}
-	listing.Sort(report.Kinds, func(a, b KindCounts) int { return cmp.Compare(a.Kind, b.Kind) })
+	slices.SortStableFunc(report.Kinds, func(a, b KindCounts) int { return cmp.Compare(a.Kind, b.Kind) })
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/listing"
 )
 
 // Lines says how much of the handlers and their helpers has run.
@@ -56,7 +55,7 @@ func (s *source) addProfile(profile string) error {
 			b.end = f.positions.LineStart(to.Line) + token.Pos(to.Column-1)
 			f.blocks = append(f.blocks, b)
 		}
-		listing.Sort(f.blocks, func(a, b block) int { return cmp.Compare(a.start, b.start) })
+		slices.SortStableFunc(f.blocks, func(a, b block) int { return cmp.Compare(a.start, b.start) })
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/decisions"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,7 +81,7 @@ const startShare = 4
 
 // keys returns the keys to copy first: all if the backup is small enough. Keys that are only referred to map to false.
 func (s *selector) keys() map[string]bool {
-	classes := listing.Sorted(maps.Keys(s.classes), func(a, b class) int {
+	classes := slices.SortedStableFunc(maps.Keys(s.classes), func(a, b class) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.version, b.version), cmp.Compare(a.work, b.work))
 	})
 	keys, left := map[string]bool{}, max(s.size/startShare, min(len(classes), s.size))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"google.golang.org/protobuf/proto"
@@ -16,7 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/feature"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/sched"
@@ -207,6 +207,6 @@ func (e *Erasures) members(ctx context.Context) ([]protocol.ErasureMember, error
 	for _, m := range e.Table().GetMembers() {
 		members = append(members, protocol.ErasureMember{Name: m.GetName(), Down: !up[m.GetNodeId()], Purges: reports[m.GetNodeId()]})
 	}
-	listing.Sort(members, func(a, b protocol.ErasureMember) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(members, func(a, b protocol.ErasureMember) int { return cmp.Compare(a.Name, b.Name) })
 	return members, nil
 }

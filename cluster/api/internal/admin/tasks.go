@@ -18,7 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/feature"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -103,7 +102,7 @@ func (t *Tasks) serveCluster(r *http.Request) (any, *httpio.Problem) {
 		view.Problem = cmp.Or(view.Problem, fmt.Sprintf("%s: %v", m.GetName(), problems[i]))
 	}
 	slices.Sort(view.Unanswered)
-	listing.Sort(view.Tasks, func(a, b apitypes.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
+	slices.SortStableFunc(view.Tasks, func(a, b apitypes.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
 	view.Tasks = view.Tasks[:min(len(view.Tasks), q.Limit)]
 	return t.redact(r.Context(), view), nil
 }

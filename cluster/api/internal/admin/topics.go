@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -14,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/listing"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -78,7 +78,7 @@ func (ts *Topics) list(ctx context.Context, limit int) (*apitypes.TopicsView, er
 			view.Total++
 			view.Topics = append(view.Topics, topicView(a.GetKey(), s))
 		}
-		listing.Sort(view.Topics, func(a, b apitypes.TopicView) int { return cmp.Compare(b.Stored, a.Stored) })
+		slices.SortStableFunc(view.Topics, func(a, b apitypes.TopicView) int { return cmp.Compare(b.Stored, a.Stored) })
 		view.Topics = view.Topics[:min(len(view.Topics), limit)]
 		q.After = page.Next
 		if q.After == "" {
@@ -118,7 +118,7 @@ func (ts *Topics) one(ctx context.Context, name string, limit int) (*apitypes.To
 				Actor: s.GetActor(), Method: s.GetMethod(), Lag: s.GetLag(), LagMillis: time.Duration(s.GetAge()).Milliseconds(),
 			})
 		}
-		listing.Sort(list, func(a, b apitypes.TopicSubscriberView) int {
+		slices.SortStableFunc(list, func(a, b apitypes.TopicSubscriberView) int {
 			return cmp.Or(cmp.Compare(b.Lag, a.Lag), cmp.Compare(a.Actor, b.Actor))
 		})
 		list = list[:min(len(list), limit)]
