@@ -24,10 +24,11 @@ func generateCommand(env *cli.Env) *cobra.Command {
 		Use:   "generate [DIR|FILE.proto]...",
 		Short: "Generate Go code from proto files",
 		Long: `Generates the same Go code as protoc with protoc-gen-go, without needing
-either. Without arguments, it processes all proto files below the roots. The
-code goes to the directory of its go_package in the enclosing module. Files
+either. Without arguments, it processes all proto files below each --root,
+which is the working directory by default. A file's code goes to the
+directory that its option go_package names in the enclosing Go module. Files
 of other modules are only imported. Imports are relative to a root, or are
-found in the module. The modules and managed mode of buf apply.
+found in the module. If you use Buf, its modules and managed mode apply.
 
 For each service, it also generates typed commands and queries, an interface
 for the handlers, a client and a test double. If a file imports

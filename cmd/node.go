@@ -31,7 +31,7 @@ its running tasks, then exit with code 0. A second signal exits immediately.
 SIGHUP reloads configuration that can change at run time, and logs what
 changed. The commands below manage the nodes of a running cluster.`,
 		Example: `  ringmaster node --port 7420
-  ringmaster node --port 7430 --join 127.0.0.1:7420
+  ringmaster node --port 7430 --join 127.0.0.1:7422
   ringmaster node --cluster-secret-file secret --data-dir data --expect 3 \
     --join nodes.example:7422
   ringmaster node drain n2 --wait`,

@@ -135,7 +135,7 @@ var entries = []ErrorInfo{
 		ErrorIDNameTaken, "node name already in use",
 		"Node names are unique. The first node keeps the name; this one stopped.",
 		[]string{
-			"choose another --name; a node that already had a name gets it back without --name",
+			"choose another --name; if this node has run before, omit --name to keep its earlier name",
 			"if the other node is permanently gone, remove it: ringmaster node decommission NAME",
 		},
 	},

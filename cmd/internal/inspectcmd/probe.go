@@ -38,7 +38,8 @@ succeeds when the node can serve and has caught up, so that the next node may
 be stopped. The probe 'serving' is for load balancers: it keeps succeeding
 while other nodes are down, as long as some partitions work.
 
-Probes need no credentials, but a secure node needs them to say why one fails.
+Probes need no credentials. Without them, a secure node doesn't say why a
+probe has failed.
 
 With --wait, the command returns as soon as the probe succeeds. With several
 addresses, all nodes must succeed.`,

@@ -30,9 +30,10 @@ func Certs(env *cli.Env) *cobra.Command {
 		Use:   "certs",
 		Short: "Create, show and renew certificates",
 		Long: `Manages the certificates that secure a cluster. 'certs secret' prints a secret
-with which each node issues its own. To keep the certificate authority (CA)
-off the nodes, 'certs init' creates one in the directory certs. Certificates
-of another CA work, too: put ca.crt, node.crt and node.key into the directory.
+with which each node issues its own certificate. To keep the certificate
+authority (CA) off the nodes, 'certs init' creates a CA in the directory certs
+instead. Certificates of another CA work, too: put ca.crt, node.crt and
+node.key into that directory.
 
 Running nodes use new files within seconds, without a restart.`,
 		Example: "  ringmaster certs secret >secret\n  ringmaster certs init\n  ringmaster certs client alice --role viewer",
