@@ -52,9 +52,10 @@ kills, pauses, isolates, slows down, wipes, adds and removes nodes and injects
 disk and clock faults. Then it verifies that every acknowledged command was
 applied exactly once and that all replies are consistent with the handlers.
 
-Each scenario of the program runs on a new cluster, and generated requests run
-last. They share --duration. Tasks run the scenario's fakes or get made-up
-results, so they reach no real service without --tasks.
+Each scenario of the program runs on a new cluster, and a run with generated
+requests comes last. --duration is divided among these runs. A task is
+replaced by the scenario's fake, or gets a made-up result if it has no fake.
+So tasks reach no real service, unless you pass --tasks.
 
 With --addr, it injects network, disk and clock faults into a running cluster
 whose nodes were started with --allow-chaos.

@@ -35,7 +35,8 @@ for the handlers, a client and a test double. If a file imports
 ringmaster/options.proto, a copy goes to the root, for the tools of other
 languages.
 
-It rejects changes after which stored data would be misread.`,
+The command refuses a change of a proto file if the new code would misread
+data that was stored with the previous definition.`,
 		Example: "  ringmaster generate\n  ringmaster generate shop.proto\n  ringmaster " +
 			"generate --root api -I ../googleapis\n  ringmaster generate --check",
 		RunE: func(c *cobra.Command, args []string) error { return runGenerate(c.Context(), env, &g, args) },

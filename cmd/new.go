@@ -26,8 +26,10 @@ func newProjectCommand(env *cli.Env) *cobra.Command {
 		Short: "Create a project with a behavior, program and tests",
 		Long: `Creates a Go module in the directory NAME: messages with generated code, a
 behavior, a program that runs it, a unit test, a scenario and simulation
-tests. It builds and passes them; adapt it to your needs. --web adds a React
-page whose state is live, and a minimal login that issues tickets.
+tests. The project builds and passes its tests as it is; adapt it to your
+needs. --web adds a React page that updates when an actor's state changes, and
+a minimal login that issues tickets, the credentials with which browsers call
+actors.
 
 --empty leaves out the sample behavior. 'ringmaster new . --web' adds a blank
 page and the login to the existing project in the current directory.`,

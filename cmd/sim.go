@@ -60,8 +60,8 @@ the program, with its workloads, fakes and invariants.
 
 The verdict is SOUND only if every method and workload succeeded and every
 send, timer and task happened. Otherwise it is INCOMPLETE, with a list of what
-is missing. It names the invariants that were checked. A run that is too slow
-for --patience is INCOMPLETE too, and exits with 9.
+is missing. It names the invariants that were checked. A run that takes more
+real time than --patience is INCOMPLETE too, and exits with 9.
 
 The first failing seed is reduced to the faults and requests that matter, and
 reported with a timeline, a picture and a command that repeats it. Exits with

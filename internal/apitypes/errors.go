@@ -133,7 +133,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDNameTaken, "node name already in use",
-		"Node names are unique. The first node keeps the name; this one stopped.",
+		"Another node of the cluster already has this name, and names must be unique. The other node keeps the name; this one " +
+			"stopped.",
 		[]string{
 			"choose another --name; if this node has run before, omit --name to keep its earlier name",
 			"if the other node is permanently gone, remove it: ringmaster node decommission NAME",
@@ -186,8 +187,9 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskFull, "disk full",
-		"The node stopped at the first write that did not fit, or could not start: something has used up its reserve. " +
-			"Its acknowledged writes are on disk, and the other nodes continue without it.",
+		"A node normally keeps a reserve of free disk space, but something has used that up. So the node stopped at the first " +
+			"write that did not fit, or could not start. Its acknowledged writes are on disk, and the other nodes continue without " +
+			"it.",
 		[]string{
 			"free space on the file system named in the message, then restart the node",
 			"see which partitions use the space: ringmaster partitions -o wide",
@@ -225,8 +227,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskNearlyFull, "disk nearly full",
-		"A node takes no more data when only its reserve is free. Unless a majority of a partition's replicas still has space, " +
-			"commands are rejected and do not run; timers, sends and task results wait. " +
+		"Each node keeps a reserve of free disk space, and takes no more data when only that reserve is left. Unless a majority " +
+			"of a partition's replicas still has space, commands are rejected and do not run; timers, sends and task results wait. " +
 			"Queries and deletions work. The nodes continue by themselves when space returns.",
 		[]string{
 			"find the nodes and the space they need: ringmaster status",
@@ -251,8 +253,8 @@ var entries = []ErrorInfo{
 			"a transaction waits for an unavailable or stalled actor, or an end user has exceeded --user-rate or --user-streams. " +
 			"The call did not run.",
 		[]string{
-			"retry after retry_after_ms",
-			"an actor handles one command at a time: spread a hot key over several actors",
+			"wait for the milliseconds in the error's field retry_after_ms, then retry",
+			"an actor handles one command at a time: if one key gets most of the calls, spread its work over several actors",
 			"find hot partitions and locked actors: ringmaster status",
 		},
 	},
@@ -309,14 +311,15 @@ var entries = []ErrorInfo{
 		ErrorIDNotFound, "name not found",
 		"The kind, method, path or actor does not exist. The call did not run.",
 		[]string{
-			"see did_you_mean for the nearest name and known for all names",
+			"read the error's fields: did_you_mean has the most similar name, and known lists all valid names",
 			"list the kinds: ringmaster kinds",
 			"during an upgrade, old nodes do not serve new kinds: upgrade all nodes",
 		},
 	},
 	{
 		ErrorIDHTTPMethod, "HTTP method not allowed",
-		"Calls use POST, for queries too. Views use GET.",
+		"The path does not accept this HTTP method. Calls of actors use POST, for queries too. Paths that show information, " +
+			"such as the cluster's status, use GET.",
 		[]string{"see the allowed methods in the Allow header", "curl sends POST if it has a body: -d '{}'"},
 	},
 	{
@@ -329,7 +332,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDConflict, "conflict",
-		"The Idempotency-Key was used for another request, or the state of a node or plan has changed.",
+		"The Idempotency-Key was already used for a different request. Or an operation on a node, or a plan such as that of a " +
+			"rebalance, no longer fits because the cluster's state has changed.",
 		[]string{
 			"for a new request, use a new key",
 			"for a node or plan, check the current state and decide again: ringmaster status",
@@ -337,17 +341,22 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDSessionExpired, "session expired",
-		"Requests are remembered for an hour after the last use of their session. This attempt did not run; an earlier one may have.",
-		[]string{"read the actor's state, then decide whether to repeat the request", "retry within an hour"},
+		"To recognize retries, a partition keeps a session with the replies to a client's requests, until an hour after the " +
+			"session's last use. This request's session has expired, so the cluster can't tell whether the request has run before. " +
+			"This attempt did not run; an earlier one may have.",
+		[]string{"read the actor's state, then decide whether to repeat the request", "in the future, send retries within an hour"},
 	},
 	{
 		ErrorIDFenced, "request fenced",
-		"A client asked for the outcome of the request before it ran. That guarantees that it never runs.",
+		"A client asked whether this request had run, for example with 'ringmaster outcome', and was told that it had not. So " +
+			"that this answer stays true, the cluster has fenced the request: it refuses every request with that Idempotency-Key. " +
+			"The request did not run, and never will.",
 		[]string{"retry with a new Idempotency-Key"},
 	},
 	{
 		ErrorIDRejected, "rejected by the behavior",
-		"The handler ran and rejected the request. Nothing was changed. A retry with the same key returns the same rejection.",
+		"The handler ran and rejected the request. Nothing was changed. A retry with the same Idempotency-Key returns the same " +
+			"rejection.",
 		[]string{"see the rejection's code and message, which come from the behavior"},
 	},
 	{
@@ -388,17 +397,19 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDReplyMissing, "command took effect, reply missing",
-		"The command ran once and is durable. Its reply has no JSON form, it was too large to store for a retry, " +
-			"it was erased with its actor, or its batch or stream had no room for it.",
+		"The command ran once and its changes are stored, but its reply can't be returned. The reply can't be converted to " +
+			"JSON, was too large to store for a retry, was erased with its actor, or did not fit into the response of the batch or " +
+			"stream that carried the command.",
 		[]string{
-			"do not repeat the command with a new key, or without one: it would run again",
-			"read the actor for the result",
+			"do not repeat the command with a new Idempotency-Key, or without one: it would run again",
+			"query the actor to learn the result",
 			"if the reply has no JSON form, get it in binary form: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY -o json",
 		},
 	},
 	{
 		ErrorIDConditionNotMet, "condition not met in time",
-		"A wait timed out before the reply of its query met the condition. Waiting changes nothing.",
+		"The request waited for a query's reply to meet a condition, as 'ringmaster call --until' does, and its time ran out " +
+			"first. Waiting changes nothing.",
 		[]string{
 			"compare the last reply, which the error includes, with the condition",
 			"wait again, or allow more time: --timeout 10m, or the header Request-Timeout",
@@ -414,7 +425,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDNotMember, "no longer a member",
-		"The client's grace period ended, the actor dismissed it or was deleted, or the client has a newer connection.",
+		"The client had joined an actor as a presence member, and that membership has ended. The client was disconnected for " +
+			"longer than the grace period, the actor dismissed it or was deleted, or the client has a newer connection.",
 		[]string{"join again; treat anything that the membership held, such as a lock, as lost"},
 	},
 }

@@ -202,8 +202,9 @@ func Outcome(env *cli.Env) *cobra.Command {
   fenced     the call did not run and never will
   forgotten  the call is too old to be known
 
-This command fences a call that has not run yet. For a call made more than an
-hour ago, pass its age with --age.`,
+If the call has not run yet, it may still be on its way. So that the answer
+stays true, this command fences such a call: the cluster will refuse it if it
+arrives. For a call made more than an hour ago, pass its age with --age.`,
 		Example: "  ringmaster outcome counter/alice Add --idempotency-key order-42",
 		Args:    cli.Between(2, 2, "KIND/KEY METHOD"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -75,8 +75,9 @@ that the actor has sent are still delivered. Backups keep the data; see
 docs/operating/erase.md.
 
 The children and forks of a workflow run have copies of its data. With
---descendants, the command erases them too, and theirs. It finds them among
-all runs, also after their ancestor was erased, and refuses if one is open.`,
+--descendants, the command also erases those runs, their own children and
+forks, and so on. It searches all runs for them, so it finds them even if the
+original run is already erased. It refuses if one of them has not ended.`,
 		Example: `  ringmaster actor erase user/alice --yes
   ringmaster actor erase user/alice --yes --no-wait
   ringmaster actor erase checkout/1001 --descendants --yes`,
@@ -207,10 +208,14 @@ func Erasures(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erasures",
 		Short: "Show whether erased data has left the files of all nodes",
-		Long: `Reports on all erasures so far, those of 'actor erase' and those that turns
-made, and names the nodes that may still have their data. The cluster keeps
-no list of the erased actors. Exits with 8 while an erasure is pending, and
-with 4 if a partition does not answer.`,
+		Long: `After an actor is erased, with 'actor erase' or by a handler that calls
+tx.Erase, each node still has to remove the data from its files. Until all
+have done so, the erasure is pending. This command reports on all erasures so
+far, and names the nodes that may still have erased data. It can't name the
+erased actors, because the cluster keeps no list of them.
+
+Exits with 8 while an erasure is pending, and with 4 if a partition does not
+answer.`,
 		Example: "  ringmaster erasures\n  ringmaster erasures --wait\n  ringmaster erasures --partition 17 -o json",
 		Args:    cli.Between(0, 0, "no arguments"),
 		RunE:    func(c *cobra.Command, _ []string) error { return ec.show(c.Context(), wait) },

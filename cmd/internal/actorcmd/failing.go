@@ -30,8 +30,9 @@ func Failing(env *cli.Env) *cobra.Command {
 		Use:   "failing [KIND[/KEY]]",
 		Short: "List, retry or discard failing timers, sends and tasks",
 		Long: `Lists the timers, sends and task results whose handlers fail, or that wait
-for another program. The cluster keeps them and retries with growing pauses.
-Also lists the work that is held because it crashes nodes.`,
+because the program on their node can't serve them, for example because it
+lacks the actor's kind. The cluster keeps them and retries with growing
+pauses. Also lists the work that is held because it crashes nodes.`,
 		Example: "  ringmaster failing\n  ringmaster failing order/1001 -o json\n  ringmaster failing retry --all",
 		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -51,13 +52,18 @@ Also lists the work that is held because it crashes nodes.`,
 	v.AddFlags(c)
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of rows, oldest first")
 	c.AddCommand(
-		failingActionCommand(env, "retry", "Retry failing work now", `Runs the work without waiting for its pause, and shows what still fails.
-Exits with 1 if any fails again. Deploy the fix before you retry held work,
-or it crashes nodes again.`),
-		failingActionCommand(env, "discard", "Discard failing work, so that it never runs", `Removes a timer or a task's result, and ends a send as rejected.
-A periodic timer continues at its next time. --all includes the sends behind
-a failing one if they fail too. A held call leaves the list, and stays
-refused.`))
+		failingActionCommand(env, "retry", "Retry failing work now", `Runs failing work now, instead of after the pause between its retries, and
+shows what still fails. Exits with 1 if any fails again. Deploy the fix before
+you retry held work, or it crashes nodes again.`),
+		failingActionCommand(env, "discard", "Discard failing work, so that it never runs", `Gives up failing work. A timer or a task's result is removed, and a send ends
+as if its receiver had rejected it. A periodic timer continues at its next
+time.
+
+Later sends between the same two actors wait behind a failing send. --all runs
+each of them once, and discards those that fail too.
+
+If a call is held because it crashes nodes, discarding it only hides it from
+the list: the cluster still refuses that call.`))
 	return c
 }
 

@@ -42,10 +42,11 @@ func historyCommand(env *cli.Env) *cobra.Command {
 		Use:   "history KIND/KEY",
 		Short: "Show the turns of an actor, and what they changed",
 		Long: `Shows the recent turns of an actor, the newest first: time, method, caller or
-sender, result and duration. They come from the log of the actor's group.
-Its oldest entry is at the end of the output. Queries and failed calls leave
-no entry in the log. A transaction is one turn of each of its actors, with the
-same ID; attempts that lost a conflict are not shown.
+sender, result and duration. They come from the log of the actor's group. The
+end of the output says how far back that log reaches. Queries and failed calls
+leave no entry in the log. A transaction is one turn of each of its actors,
+with the same ID; attempts that had to start again because of a conflict with
+another transaction are not shown.
 
 With --since, --until or --from, the turns come from the archive of the log,
 which reaches further back and lacks the last seconds.`,

@@ -22,7 +22,8 @@ func kindTypesCommand(env *cli.Env) *cobra.Command {
 		Short: "Generate types for TypeScript, JavaScript or Python",
 		Long: `Asks a node for the types of its kinds, workflows and tasks, and writes them
 to FILE, for the TypeScript or the Python package. The extension selects the
-language: .ts, .js, .cjs or .py. The command replaces only a generated file.`,
+language: .ts, .js, .cjs or .py. If FILE already has content that was not
+generated, the command fails and leaves the file as it is.`,
 		Example: "  ringmaster kinds types web/src/api.ts\n  ringmaster kinds types api.py --kind cart,order",
 		Args:    cli.Between(1, 1, "one file, such as api.ts"),
 		RunE:    func(c *cobra.Command, args []string) error { return writeTypes(c.Context(), env, &r, args[0], kinds) },

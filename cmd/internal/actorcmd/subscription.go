@@ -50,14 +50,15 @@ and buckets instead. These commands need the role admin.`,
 		selectsEvents(env, "skipped", &cobra.Command{
 			Use: "skip NAME ID|failing", Short: "Set a failing event aside, so that later ones are delivered",
 			Long: `Sets failing events aside, so that later ones are delivered. A change feed
-leaves nothing out: it replaces the undelivered changes of each failing
-partition with a new copy.`,
+must not lose data, so it works differently: for each partition whose delivery
+fails, it drops the undelivered changes, and sends the current data of that
+partition's actors instead.`,
 			Example: "  ringmaster subscription skip chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription skip chat failing",
 		}),
 		selectsEvents(env, "resending", &cobra.Command{
 			Use: "resend NAME ID|failing|skipped|all", Short: "Send failing or skipped events again now",
-			Long: `Sends failing or skipped events again now. With all, a change feed starts a
-new copy of its kind.`,
+			Long: `Sends failing or skipped events again now. For a change feed, the argument
+'all' sends the current data of all actors of the kind again.`,
 			Example: "  ringmaster subscription resend chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription resend chat skipped",
 		}))
 	return c

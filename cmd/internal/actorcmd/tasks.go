@@ -24,10 +24,11 @@ func Tasks(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tasks [KIND[/KEY]]",
 		Short: "List running, waiting and retrying tasks",
-		Long: `Lists the tasks that have not ended, oldest first, with their last errors.
-A task is 'finishing' while it runs on a node that has given its actor's
-mastership away. An attempt is 'stuck' if its function has not returned after
-its context ended. Exits with 4 if a node does not answer.`,
+		Long: `Lists the tasks that have not ended, oldest first, with their last errors. A
+task is 'finishing' if its actor's master has moved to another node, for
+example in a drain, while the task still runs on the previous node. An attempt
+is 'stuck' if its function has not returned after its context ended. Exits
+with 4 if a node does not answer.`,
 		Example: "  ringmaster tasks\n  ringmaster tasks order --state retrying\n  " +
 			"ringmaster tasks --node n2 -w\n  ringmaster tasks order/1001 -o json",
 		Args: cli.Between(0, 1, "no arguments, or one kind or actor"),

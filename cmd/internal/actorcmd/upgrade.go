@@ -58,8 +58,8 @@ func upgradeCommand(env *cli.Env) *cobra.Command {
 behavior wrote, and stores the result, so that indexes and exports see the new
 fields. Older programs can't serve these actors afterwards.
 
-If the kind declares an expiry, it also applies to actors that were stored
-before. Their period starts now.
+If the kind declares an expiry, the command also applies it to actors that
+were stored before the kind had one. Their time until expiry starts now.
 
 No handler runs, and the cluster keeps serving. After an interruption, run the
 command again.`,

@@ -29,10 +29,12 @@ func advanceCommand(env *cli.Env) *cobra.Command {
 		Short: "Move the clock of a dev cluster ahead",
 		Long: `Moves the clock of a running dev cluster ahead, so that timers and sleeping
 workflows become due. The offset is stored with the data, and the clock never
-goes back. Other clusters refuse.
+goes back. A cluster that was not started with 'ringmaster dev' refuses the
+command.
 
 After a jump, a periodic timer fires once, and a workflow's next sleep starts
-at the new time. To pass through the times in between, add --over.`,
+at the new time. To let timers and workflows also run at the times in between,
+add --over, which moves the clock in small steps.`,
 		Example: "  ringmaster dev advance 30d\n  ringmaster dev advance 30d --over 1m",
 		Args:    cli.Between(1, 1, "a duration, such as 30d"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -64,8 +64,8 @@ Without METHOD, stores the actors in a file from 'ringmaster export', without
 running handlers. An export in CSV needs KIND.
 
 The import first reads the whole file to learn its encoding, quoting, decimal
-separator and order of day and month. If the file leaves one of them open, the
-import sends nothing and names the flag that settles it.
+separator and order of day and month. If the file could be read in more than
+one way, the import sends nothing and names the flag that settles it.
 
 Bad rows don't stop the import. They are printed with their lines, and written
 to a file that you can fix and import. The exit code is then 1.

@@ -26,8 +26,8 @@ func Releases(env *cli.Env) *cobra.Command {
 		Short: "Compare two releases of the application by method",
 		Long: `Lists the recent releases, and compares the turns of two of them: those of
 calls, sends, timers and task results. NEW is the newest release by default,
-and OLD the one that most nodes ran before it. The times are those of the
-handlers.`,
+and OLD the one that most nodes ran before it. A release is one build of your
+program. The durations in the output measure only how long the handlers ran.`,
 		Example: "  ringmaster releases\n  ringmaster releases v1.4.0 v1.5.0 -o json\n  ringmaster releases -w",
 		Args:    cli.Between(0, 2, "at most two releases"),
 		RunE: func(c *cobra.Command, args []string) error {

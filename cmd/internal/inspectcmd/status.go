@@ -29,10 +29,11 @@ func Status(env *cli.Env) *cobra.Command {
 name problems and fixes.
 
 Exits with 4 if calls fail: the cluster has not formed; a partition has no
-replica, no master or a blocked one; commands are rejected because disks are
-full; a master refuses actors that its program can't serve; transactions keep
-actors locked; a topic is full; data is damaged on all replicas; a certificate
-has expired; or a node has stopped a part of its engine after failures.`,
+replica, no master, or a master that serves no calls; commands are rejected
+because disks are full; a master refuses actors that its program can't serve;
+transactions keep actors locked; a topic is full; data is damaged on all
+replicas; a certificate has expired; or a node has stopped a part of its
+engine after failures.`,
 		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -46,13 +46,18 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Short: "Put an actor or a kind back from a backup into the running cluster",
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
 in a backup, or had at a time. Their later changes are lost. Nothing else
-rolls back: sends, events, timers, tasks and other actors stay as they are.
-The command undoes the actors' archived transactions whole. If one has other
-actors too, it lists that and needs --split-transactions. To put back only
-what one method has damaged, use 'ringmaster actor undo'.
+rolls back: sends, events, timers, tasks and other actors stay as they are. To
+put back only what one method has damaged, use 'ringmaster actor undo'.
 
-An actor that exists keeps its subscriptions and watches, and the command
-names those that differ from the backup. A deleted actor gets the backup's.
+A later transaction may have changed both a restored actor and one that you
+don't restore, so the restore would undo only a part of it. If the cluster
+archives its log, the command finds and lists such transactions, and undoes a
+part of one only with --split-transactions.
+
+An actor that still exists keeps its current subscriptions to topics and its
+watches of other actors; the command names those that differ from the backup.
+An actor that was deleted comes back with the subscriptions and watches that
+it has in the backup.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run

@@ -45,15 +45,21 @@ func UndoTurns(env *cli.Env) *cobra.Command {
 		Short: "Put back the actors that a method or an application release changed",
 		Long: `Finds, in the archive of the log, the actors that a method has changed in a
 period. It gives each one the state and buckets that it had before its first
-such turn. Sends, events, timers and tasks stay as they are. So do
-subscriptions and watches, except that a deleted actor gets its own back.
+such turn. Sends, events, timers and tasks stay as they are. So do an actor's
+subscriptions to topics and its watches of other actors. If the command brings
+back a deleted actor, that actor's earlier subscriptions and watches start
+again.
 
 --release selects the turns that a release ran, and needs no period. With
---if-different, the fixed program runs them again, and selects only those
-that would store other data. The kind needs actors.KeepInputs for that.
+--if-different, the fixed program runs them again, and selects only those for
+which it would store different data than the release did. For that, the kind's
+behavior needs the option actors.KeepInputs, which keeps the inputs of turns
+in the log.
 
-A transaction with such a turn is undone at all its actors, of any kind, or
-skipped whole and listed. Only --split-transactions undoes a part of one.
+If a selected turn is part of a transaction, the command undoes that
+transaction for all its actors, even those of other kinds. If it can't, it
+skips the whole transaction and lists it. Only with --split-transactions does
+it undo a transaction for just some of its actors.
 
 Without --yes, the command only lists the actors. It skips those that have
 changed again since, unless --overwrite is set, and leaves out erased ones.

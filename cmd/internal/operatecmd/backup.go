@@ -293,9 +293,9 @@ func backupVerifyCommand(env *cli.Env) *cobra.Command {
 		Short: "Verify a backup's checksums and consistency",
 		Long: `Verifies all checksums, reads every row and checks that the partitions are
 consistent: every received message was sent, and every sent message is
-received or still in an outbox. Exits with 8 if it finds a problem, or if the
-backup is partial. With --at, it verifies the state of that time, and thus the
-archive of the log since the backup before it.`,
+received or still waits for delivery. Exits with 8 if it finds a problem, or
+if the backup is partial. With --at, it verifies the state of that time, and
+thus the archive of the log since the backup before it.`,
 		Example: "  ringmaster backup verify monday.tar\n  ringmaster backup verify s3://backups/shop --identity-file backup.key",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {

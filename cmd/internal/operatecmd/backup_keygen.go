@@ -20,8 +20,10 @@ func backupKeygenCommand(env *cli.Env) *cobra.Command {
 FILE.pub, for --recipients-file. It also prints the public key, for
 --recipient. Keys from age-keygen work too.
 
-Keep the secret key away from the nodes and the store. Without it, nobody can
-restore the backups.`,
+Only the public key is needed to write backups. Keep the secret key neither on
+the nodes nor where the backups are stored, so that someone who breaks in
+there can't decrypt the backups. Don't lose the secret key: without it, nobody
+can restore them.`,
 		Example: "  ringmaster backup keygen backup.key",
 		Args:    cli.Between(1, 1, "one file"),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -34,8 +34,8 @@ neither a cluster nor a key, and reads no rows. A backup is
   incomplete  while it is being written, and after an interruption
   damaged     if its files do not match its manifest, or cannot be read
 
-If the location has an archive of the log, the periods follow that a restore
-with --at can reach.`,
+If the location has an archive of the log, the output also lists the periods
+of time to which 'ringmaster restore --at' can restore.`,
 		Example: "  ringmaster backup list /mnt/backups\n  ringmaster backup list s3://backups/shop -o json",
 		Args:    cli.Between(1, 1, "one location"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -107,8 +107,9 @@ func backupDeleteCommand(env *cli.Env) *cobra.Command {
 files stay. A backup that is still being written fails. Only an incomplete
 backup can be deleted without --yes.
 
-Given a chain of an archive, as 'backup list' shows it, the command deletes
-its segments. A schedule prunes its own chains.`,
+LOCATION can also be a chain, as 'backup list' shows it: an unbroken series of
+files in the archive of the log. The command then deletes those files. A
+backup schedule deletes the old files of its own chains by itself.`,
 		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {

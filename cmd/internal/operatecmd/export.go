@@ -45,13 +45,14 @@ func Export(env *cli.Env) *cobra.Command {
 to FILE or to standard output. The source is the running cluster, whose
 masters pause briefly as for a backup, or the backup in --backup. The export
 has each transaction wholly or not at all. With --partial, --backup also takes
-a directory that a node has set aside, which gives no such guarantee.
+a directory retired-*-diverged, in which a node has set aside writes that the
+cluster no longer has. Such an export may have only a part of a transaction.
 
 The default format has one line of JSON for each actor and bucket entry. CSV
 has only the states, and is safe to open in a spreadsheet. A FILE that ends in
 .csv or .csv.gz selects CSV, and .gz compresses. 'ringmaster import' reads all
-of them. Timers, tasks, undelivered sends, subscriptions to topics, watches
-and members are not exported.`,
+of them. Timers, tasks, undelivered sends, subscriptions to topics, watches of
+other actors and presence members are not exported.`,
 		Example: "  ringmaster export account\n  ringmaster export account " +
 			"accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar\n" +
 			"  ringmaster export account --backup s3://backups/shop --at 14:04",

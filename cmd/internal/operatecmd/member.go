@@ -44,10 +44,10 @@ const (
 // Members returns the subcommands of node.
 func Members(env *cli.Env) []*cobra.Command {
 	drain := newMemberCommand(env, "drain", "Move all masterships off a node and assign no new ones",
-		`The node keeps its replicas and continues as a slave; no call fails. SIGTERM
-does the same for a shutdown, but a drain persists across restarts until
-'node undrain'. Running tasks finish on the node, within its --task-handover;
---wait waits for them too.`,
+		`Transfers the node's masterships to other nodes. The node keeps its replicas
+and continues as a slave; no call fails. SIGTERM does the same for a shutdown,
+but a drain persists across restarts until 'node undrain'. Running tasks
+finish on the node, within its --task-handover; --wait waits for them too.`,
 		"  ringmaster node drain n2 --wait\n  ringmaster node drain n2 --reason 'new disk'")
 	decommission := newMemberCommand(env, "decommission", "Move all replicas off a node and remove it",
 		`The node's replicas move to other nodes, a few at a time, while the cluster
@@ -59,13 +59,14 @@ the tasks that still run on the node.`,
 	return []*cobra.Command{
 		drain,
 		newMemberCommand(env, "undrain", "End a drain: assign masterships to the node again",
-			`The node gets its share of the masterships within seconds.`,
+			`Ends a drain. The node gets its share of the masterships back within seconds.`,
 			"  ringmaster node undrain n2"),
 		decommission,
 		newMemberCommand(env, "recommission", "Return a leaving, dead or quarantined node to service",
 			`Cancels a decommission while the node is still a member; replicas that have
-already moved stay where they are. It also ends the quarantine of a node whose
-replicas failed repeatedly. Fix the cause first.`,
+already moved stay where they are. It also ends a node's quarantine, in which
+the node receives no more replicas because several of its replicas have
+failed. Fix the cause of those failures first.`,
 			"  ringmaster node recommission n4"),
 	}
 }

@@ -38,11 +38,13 @@ func Resume(env *cli.Env) *cobra.Command {
 		Use:   "resume [timers|tasks|subscriptions]...",
 		Short: "Resume paused timers, tasks, webhooks and change feeds",
 		Long: `Ends a pause that 'ringmaster pause' or 'ringmaster restore --paused' began.
-Without arguments, it resumes all three classes. Timers that became due in the
-meantime follow their policy for missed firings.
+Without arguments, it resumes timers, tasks and subscriptions. If a repeating
+timer has missed runs in the meantime, its option actors.OnDowntime decides
+what happens to them.
 
-A subscription that is paused by itself, as every restored one is, also needs
-'ringmaster subscription resume NAME'.
+A webhook subscription can also be paused individually, and every subscription
+from a restored backup is. Such a subscription also needs 'ringmaster
+subscription resume NAME'.
 
 Exits with 4 if a node has not confirmed the change.`,
 		Example: "  ringmaster resume\n  ringmaster resume tasks",

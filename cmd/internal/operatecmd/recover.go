@@ -53,10 +53,11 @@ func recoverPlanCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plan",
 		Short: "Show what remains of partitions without a majority",
-		Long: `Asks each member that the nodes in --addr know. If you can reach several
-remaining nodes, list them all: one of them may be cut off. In the output,
-! marks voters that did not answer. Exits with 8 if a partition needs
-recovery.`,
+		Long: `Shows which replicas remain and what a recovery may lose, and changes nothing.
+For that, it asks each member that the nodes in --addr know. If you can reach
+several remaining nodes, list them all: one of them may be cut off from the
+others. In the output, ! marks the voting replicas that did not answer. Exits
+with 8 if a partition needs recovery.`,
 		Example: "  ringmaster recover plan --addr 10.0.0.1:7420,10.0.0.2:7420",
 		Args:    cli.NoArguments,
 		RunE:    func(c *cobra.Command, _ []string) error { return recoverPlan(c.Context(), env, &r, &out) },

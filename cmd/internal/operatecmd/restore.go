@@ -34,9 +34,10 @@ The backup's timers and tasks run as soon as the restore is complete. For a
 copy of production, pass --paused: no timer fires, no task starts and no
 subscription posts until 'ringmaster resume'.
 
-If a wrong clock has moved the time of actors ahead, --reset-time sets it back
-to the date of the backup. Periodic timers continue from that date. All other
-timers, and the times in states, keep their dates.
+The time that actors see never goes back by itself, so it stays ahead after a
+wrong clock has moved it into the future. --reset-time sets it back to the
+date of the backup. Periodic timers continue from that date. All other timers,
+and the times in states, keep their dates.
 
 The cluster serves no clients until the restore is complete. If the command is
 interrupted, run it again to finish, or run it with --abort to delete the

@@ -23,8 +23,9 @@ func BackupSchedule(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "schedule",
 		Short: "Let the cluster back itself up",
-		Long: `The cluster stores one schedule. It writes each backup once, whichever node
-fails, verifies it, and deletes old ones. These commands need the role admin.`,
+		Long: `The cluster stores one schedule. It writes each scheduled backup once, even if
+a node fails meanwhile. It then verifies the backup, and deletes old ones.
+These commands need the role admin.`,
 		Example: "  ringmaster backup schedule set s3://backups/shop --every 6h --keep 28\n  ringmaster backup schedule show",
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },

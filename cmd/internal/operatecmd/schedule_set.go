@@ -46,8 +46,9 @@ With --log-every, the nodes also archive their logs there, so that a restore
 with --at reaches any time since the oldest backup. A directory must then be
 shared by all nodes.
 
-If a schedule exists, what you leave out stays as it is. --keep and --max-age
-are one setting: give both to have both. The last good backup always stays.`,
+If a schedule exists, what you leave out stays as it is. The exception is
+--keep and --max-age, which are one setting: if you give only one, the other
+is removed. The last good backup always stays.`,
 		Example: `  ringmaster backup schedule set /mnt/backups --every 6h --keep 28
   ringmaster backup schedule set s3://backups/shop --cron '0 3 * * *'
   ringmaster backup schedule set --log-every 5s

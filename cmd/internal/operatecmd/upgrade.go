@@ -53,9 +53,9 @@ func upgradeFinalizeCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "finalize",
 		Short: "Finalize the upgrade; it cannot be undone",
-		Long: `Enables the features of the new version. Every member must run it. After
-that, the old version refuses to start on the data of any member, and going
-back to it requires a backup made before.`,
+		Long: `Enables the features of the new version. Every member must already run that
+version. After that, the old version refuses to start on the data of any
+member, and going back to it requires a backup made before.`,
 		Example: "  ringmaster upgrade finalize --yes",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -40,15 +40,17 @@ a rollback would be possible. If nothing breaks, it simulates the scenarios
 under faults, starting from a sample of the backup.
 
 BACKUP is a directory, a tar file or s3://BUCKET/PREFIX. If several backups
-are below it, the newest complete one is used. Large partitions need an
-encrypted temporary file in TMPDIR.
+are below it, the newest complete one is used. The command keeps 16 MiB of
+each partition that it is reading in memory, and the rest in an encrypted
+temporary file in TMPDIR.
 
 With --live, it instead runs a sample of a running cluster's turns again,
 without any effect, and prints how states, replies and effects would differ.
 That needs the permission read_state. --save keeps the turns for --replay.
 
-Exits with 8 if the release breaks something. Notes don't fail it. Exits
-with 9 if it could not compare some turns, or saw none.`,
+Exits with 8 if the release breaks something. Findings that are marked as
+notes don't count as breaking. Exits with 9 if it could not compare some
+turns, or saw none.`,
 		Example: `  ringmaster rehearse monday.tar
   ringmaster rehearse backups --accept kind/coupon
   ringmaster rehearse s3://backups/shop --identity-file backup.key -o json

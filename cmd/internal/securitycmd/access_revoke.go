@@ -17,12 +17,15 @@ func accessRevokeCommand(env *cli.Env) *cobra.Command {
 		Use:   "revoke NAME",
 		Short: "Revoke a token, certificate or end user",
 		Long: `Revokes the token with this name. If there is none, it revokes certificates:
-those with this name, or the one with this serial number. Open connections end
-within seconds, and so do the tickets and join tokens that it has issued.
+those with this name, or the one with this serial number. Open connections
+that use the revoked token or certificate end within seconds, and so do the
+tickets and join tokens that were issued with it.
 
-The command names the members that obey the revocation. It fails if a running
-node does not, if most members are missing, or if a node has used the file and
-none answers. The revocation stays in the file, and repeating it is safe.`,
+The command names the members that obey the revocation. It fails if the
+cluster might go on without the revocation: if a running node does not obey
+it, if most members are missing, or if no node answers although one has used
+this access file. Even then, the revocation stays in the file, and it is safe
+to repeat the command.`,
 		Example: "  ringmaster access revoke web\n  ringmaster access revoke --user alice\n  ringmaster access revoke 0A:1B:2C",
 		Args:    cli.Between(1, 1, "the name of a token or certificate"),
 		RunE:    func(c *cobra.Command, args []string) error { return revoke(c.Context(), env, &path, args[0], user) },

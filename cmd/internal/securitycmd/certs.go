@@ -163,8 +163,9 @@ func certsClientCommand(env *cli.Env) *cobra.Command {
 		Use:   "client NAME",
 		Short: "Create a certificate for a client",
 		Long: `Creates a directory with a client's certificate and the CA's, for --certs-dir.
-Without a CA in the directory, it uses that of the cluster secret; run the
-same command again to renew such a certificate.`,
+The certificate is signed by the CA in --certs-dir. If that directory has no
+CA, the command uses the CA in the cluster secret; to renew a certificate from
+that CA, run the same command again.`,
 		Example: "  ringmaster certs client alice --role viewer\n  ringmaster certs client shop --role caller",
 		Args:    cli.Between(1, 1, "one client name"),
 		RunE:    func(_ *cobra.Command, args []string) error { return certsClient(env, &d, args[0], roles, secretFile) },

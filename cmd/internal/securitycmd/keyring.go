@@ -68,12 +68,14 @@ one. KEY is 16, 24 or 32 bytes in base64 or hex, - to read it from standard
 input, or the ID of a key that only some members have.`,
 			"  ringmaster keyring add\n  ringmaster keyring add - <new.key"),
 		newKeyringCommand(env, keyring.Use, "use KEY", "Encrypt gossip with a key that all members have",
-			`KEY is an ID from 'ringmaster keyring list'. The command changes nothing if a
+			`Makes all members encrypt their gossip with a key that was added before. KEY
+is an ID from 'ringmaster keyring list'. The command changes nothing if a
 member does not have the key.`,
 			"  ringmaster keyring use 3f2a91bc"),
 		newKeyringCommand(env, keyring.Remove, "remove KEY", "Remove a gossip key that no member encrypts with",
-			`KEY is an ID from 'ringmaster keyring list'. The command changes nothing if a
-member may still need the key.`,
+			`Removes a gossip key from all members. KEY is an ID from
+'ringmaster keyring list'. The command changes nothing if a member may still
+need the key.`,
 			"  ringmaster keyring remove 90ab12cd"))
 	return c
 }

@@ -72,12 +72,12 @@ func accessTicketCommand(env *cli.Env) *cobra.Command {
 methods of one actor for a short time. Clients send it like a token, or in the
 URL as ?ticket=TICKET.
 
-For several actors, separate kinds by commas, or add --prefix. The ticket then
-allows the key, and all keys that continue a prefix, in each of the kinds.
-For actors with other keys or methods, add --grant.
+For several actors, separate kinds by commas, or add --prefix. In each of
+those kinds, the ticket then allows KEY, and all keys that start with one of
+the prefixes. For actors with other keys or methods, add --grant.
 
 The command needs a token from 'ringmaster access token NAME --tickets'. The
-ticket never allows more than that token, and ends when it is revoked.`,
+ticket never allows more than that token, and ends when that token is revoked.`,
 		Example: `  ringmaster access ticket counter/alice --subject alice --method Add,Get
   ringmaster access ticket cart/7 --subject bob --method Get --claim org=acme
   ringmaster access ticket cart/bob --prefix bob/ --subject bob --method Get`,

@@ -159,12 +159,12 @@ func cancelCommand(env *cli.Env) *cobra.Command {
 		Use:   "cancel KIND/ID",
 		Short: "Cancel a run and start its compensations",
 		Long: `Cancels the run's open tasks and children, waits for its open calls, and runs
-its compensations. A parked run does this once its code is back, or at its
-deadline.
+its compensations. A parked run can't do this with the deployed code, so it is
+canceled only once you deploy code that fits its journal, or at its deadline.
 
---force ends a run without its function, and without waiting for children.
-Only the compensations in the journal run. Use it for a parked run whose code
-will not return.`,
+--force ends a run without running the workflow's function again, and without
+waiting for children. Only the compensations that are already in the journal
+run. Use it for a parked run if you will never deploy code that fits it.`,
 		Example: `  ringmaster workflow cancel checkout/1001 --reason 'ordered twice'
   ringmaster workflow cancel checkout/1002 --force --yes`,
 		Args: cli.Between(1, 1, oneRun),

@@ -30,9 +30,11 @@ is parked before its next one. The command is safe to repeat.
 If STEP is a map in which only some items have succeeded, the fork runs only
 the others. Read the warnings of --dry-run first: a fork starts at once.
 
-Copied steps have no compensations. The command refuses to copy a step that
-the source has compensated or may still compensate, or that has not finished.
-It does not change the source: cancel one that is open, or both runs continue.`,
+The fork assumes that the copied steps are still in effect, and does not
+inherit their compensations. So the command refuses to copy a step that the
+original run has compensated or may still compensate, or that has not
+finished. It does not change the original run. If that run is still open,
+cancel it, or both runs continue.`,
 		Example: `  ringmaster workflow fork checkout/1001 1001-b --from ship --dry-run
   ringmaster workflow fork checkout/1001 1001-b --from ship
   ringmaster workflow fork report/march march-b --all-steps`,

@@ -45,8 +45,9 @@ func listCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [KIND]",
 		Short: "List the workflows, or the runs of one",
-		Long: `Without KIND, lists the workflows and counts their runs; + marks a count that
-stopped early. With KIND, lists its runs, newest first.
+		Long: `Without KIND, lists the workflows and counts their runs; a + after a number
+means that counting stopped early, so there may be more runs. With KIND, lists
+its runs, newest first.
 
 --since and --before select by a run's start. They take an age (90m, 7d,
 "2 hours ago"), today, yesterday, 14:30, 2030-01-31 or 2030-01-31T14:30:00Z.

@@ -24,11 +24,11 @@ func followCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "follow KIND/ID",
 		Short: "Print the progress of a run until it ends",
-		Long: `Prints the reports of the tasks that the workflow publishes with
-workflow.Progress: those that the run keeps, and then each new one. Changes of
-the run's status, such as the counts of a map, go to stderr. The exit code is
-0 however the run ends. If the node goes down, the command continues at the
-next address of --addr, and repeats no report.`,
+		Long: `Prints the progress reports of a run's tasks, if the workflow publishes them
+with workflow.Progress: first the reports that the run has stored, and then
+each new one. Changes of the run's status, such as the counts of a map, go to
+stderr. The exit code is 0 however the run ends. If the node goes down, the
+command continues at the next address of --addr, and repeats no report.`,
 		Example: "  ringmaster workflow follow agent/chat-7\n  ringmaster workflow follow agent/chat-7 --after 120 -o json",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {

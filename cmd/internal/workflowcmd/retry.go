@@ -32,13 +32,15 @@ func retryCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "retry (KIND/ID | KIND --parked)",
 		Short: "Retry a parked run, a task or a compensation now",
-		Long: `Tries the code of a parked run, or its failed compensation, without waiting
-for the next try. Exits with 1 if a run stays parked.
+		Long: `A parked run tries again from time to time to continue with the deployed code,
+and a failed compensation is retried too. This command makes the next try
+happen now. Exits with 1 if a run stays parked.
 
 --step starts an open task again, with the same ID, and cancels its running
-attempt. With --skip, it names a compensation to give up instead: the run
-continues with the next one, and you revert the step yourself. After a forced
-cancellation, it may also name a call whose reply will not come.`,
+attempt. Together with --skip, --step instead names a compensation to give up:
+the run continues with the next compensation, and you must undo the step
+yourself. After 'workflow cancel --force', --skip can also give up a call
+whose reply will never come.`,
 		Example: `  ringmaster workflow retry checkout/1001
   ringmaster workflow retry checkout --parked
   ringmaster workflow retry checkout/1002 --step charge

@@ -28,7 +28,8 @@ func saveCommand(env *cli.Env) *cobra.Command {
 		Short: "Save a run to a file, for a replay",
 		Long: `Saves a run of any status, for 'ringmaster workflow replay' or for
 actorstest.Replay in a Go test. The file has the input and all messages of the
-current round, unencrypted, so only its owner can read it.`,
+current round, unencrypted. It is therefore created with permissions that let
+only its owner read it.`,
 		Example: "  ringmaster workflow save checkout/1001 1001.run",
 		Args:    cli.Between(2, 2, "KIND/ID FILE|-"),
 		RunE: func(c *cobra.Command, args []string) error {

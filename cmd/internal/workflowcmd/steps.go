@@ -24,9 +24,9 @@ func stepsCommand(env *cli.Env) *cobra.Command {
 		Aliases: []string{"timeline"},
 		Short:   "Show the steps of a run as a timeline",
 		Long: `Lists the steps of the run's current round in the order of their start, with
-their results and errors, and the attempts of open tasks. START counts from
-the first step in the list. -o wide adds times, IDs and requests, and shortens
-nothing.
+their results and errors, and the attempts of open tasks. The column START
+says how long after the first step in the list each step started. -o wide adds
+times, IDs and requests, and shortens nothing.
 
 Of a long journal, the command lists the newest steps: up to --limit, and up
 to about 4 MiB. --before lists earlier ones.`,

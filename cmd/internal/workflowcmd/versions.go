@@ -31,8 +31,9 @@ func versionsCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "versions KIND",
 		Short: "Count the open runs of each version of a workflow",
-		Long: `Reads every open run. You can remove a version from the program once it is not
-listed and no node starts runs with it.`,
+		Long: `Reads every open run of the workflow, and lists the versions that those runs
+use. You can remove a version from the program once it is not listed and no
+node starts runs with it.`,
 		Example: "  ringmaster workflow versions billing",
 		Args:    cli.Between(1, 1, "one workflow"),
 		RunE: func(c *cobra.Command, args []string) error {
