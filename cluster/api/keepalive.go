@@ -47,7 +47,7 @@ func (k *keepAlive) handler(next http.Handler) http.Handler {
 // listener returns a listener that closes when the shutdown begins, so that clients reconnect to another node.
 func (k *keepAlive) listener(l net.Listener) (_ net.Listener, release func() bool) {
 	closing := closeOnceListener{l, sync.OnceValue(l.Close)}
-	return closing, context.AfterFunc(k.allowed, func() { closing.Close() })
+	return closing, context.AfterFunc(k.allowed, func() { _ = closing.Close() }) // the server closes it too, and gets the same error
 }
 
 // finish waits until each busy client has had its last response, at most for busyWithin.

@@ -1,6 +1,6 @@
 package apitypes
 
-// NodesPath, followed by a node's ID and another path, names a request for that node. Any other member relays it.
+// NodesPath starts a request for one node; that node's ID and another path follow. Any other member relays it.
 // Releases without relays don't know the path, so they never run the request themselves.
 const NodesPath = "/v1/nodes/"
 
