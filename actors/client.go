@@ -157,13 +157,23 @@ type ListQuery struct {
 	Kind string
 	// Prefix selects the keys that start with it. An empty prefix selects all.
 	Prefix string
-	// After starts the page after this key. With Where, it is the Next of the previous page.
+	// First and Last select the keys from First to Last, both included, also in descending order. An empty
+	// key is no bound.
+	First, Last string
+	// After starts the page after this key. With Where or OrderBy, it is the Next of the previous page.
 	After string
+	// Offset skips this many actors, for numbered pages. It reads their keys or index entries, but not their
+	// states. It cannot be combined with After, which costs nothing.
+	Offset int
 	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
 	Limit int
 	// Where selects actors by indexed fields, in the order of the index; see [Find] and [Where]. It
-	// cannot be combined with Prefix.
+	// cannot be combined with Prefix, First or Last.
 	Where string
+	// OrderBy sorts by indexed fields, such as "placed" or "status,placed", and needs no filter. An index must
+	// have these fields first, or after those that Where fixes with = or "in". Actors without a value
+	// in the index's first field are left out. It cannot be combined with Prefix, First or Last.
+	OrderBy string
 	// MaxLag allows stale reads; see [MaxLag].
 	MaxLag time.Duration
 	// Descending reverses the order.
@@ -173,6 +183,8 @@ type ListQuery struct {
 	// CountOnly asks for the number of actors, as Total, instead of a page. It cannot be combined
 	// with States.
 	CountOnly bool
+	// WithTotal also asks for the number of actors on all pages, as Total.
+	WithTotal bool
 }
 
 // ListPage is one page of a list.
@@ -183,7 +195,7 @@ type ListPage struct {
 	// MaxAge bounds the age of the page, because partitions answer at different moments. The page
 	// reflects every command that was acknowledged at least MaxAge before the page was returned.
 	MaxAge time.Duration
-	// Total answers a query with CountOnly.
+	// Total answers a query with CountOnly or WithTotal.
 	Total uint64
 }
 

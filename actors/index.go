@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -79,31 +80,43 @@ func (b *Behavior) lookupError(err error) error {
 	return nil
 }
 
-// Lookup is for the engine: it checks a query with a filter and converts it to the request that partitions receive.
+// UsesIndex is for the engine: it reports whether an index answers the query.
+func (q ListQuery) UsesIndex() bool { return q.Where != "" || q.OrderBy != "" }
+
+// Lookup is for the engine: it checks a query that uses an index, and converts it to the request that partitions receive.
 // Implementations of [Directory] call it. Its errors are [*Error]s.
 func (q ListQuery) Lookup() (*messages.FindActors, error) {
-	if q.Prefix != "" {
+	switch {
+	case q.Prefix != "" && q.Where != "":
 		return nil, invalidf(`a filter cannot be combined with a key prefix; for the prefix of a field, write FIELD starts with "text"`)
+	case q.Prefix != "" || q.First != "" || q.Last != "":
+		return nil, invalidf("a list by an index cannot select keys by a prefix, a first or a last key; compare a field in the filter")
 	}
 	after, err := index.ParseCursor(q.After)
-	if err == nil {
+	if err == nil && (q.Where != "" || q.OrderBy == "") {
 		err = index.CheckFilter(q.Where)
 	}
 	if err != nil {
 		return nil, invalidf("%v", err)
 	}
-	return &messages.FindActors{Kind: q.Kind, Where: q.Where, After: after, Limit: q.pageSize(), Count: q.CountOnly}, nil
+	if len(q.OrderBy) > index.TextBytesMax || !utf8.ValidString(q.OrderBy) {
+		return nil, invalidf("%.40q is not an order; name indexed fields, separated by commas", q.OrderBy)
+	}
+	return &messages.FindActors{
+		Kind: q.Kind, Where: q.Where, OrderBy: q.OrderBy, After: after, Limit: q.pageSize(), Count: q.CountOnly,
+	}, nil
 }
 
-// Question is for the engine: it is like [ListQuery.Lookup], but takes any query.
+// Question is for the engine: it is like [ListQuery.Lookup], but takes any query. The question leaves Offset and
+// WithTotal to its caller.
 func (q ListQuery) Question() (*messages.ReadPage, error) {
-	if q.CountOnly && q.States {
-		return nil, invalidf("a count has no states; request either the count or the states")
+	if err := q.checkOptions(); err != nil {
+		return nil, err
 	}
 	ask := &messages.ReadPage{Descending: q.Descending, States: q.States}
-	if q.Where == "" {
+	if !q.UsesIndex() {
 		ask.Selection = &messages.ReadPage_List{List: &messages.ListActors{
-			Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: q.pageSize(), Count: q.CountOnly,
+			Kind: q.Kind, Prefix: q.Prefix, First: q.First, Last: q.Last, After: q.After, Limit: q.pageSize(), Count: q.CountOnly,
 		}}
 		return ask, nil
 	}
@@ -113,6 +126,25 @@ func (q ListQuery) Question() (*messages.ReadPage, error) {
 	}
 	ask.Selection = &messages.ReadPage_Find{Find: find}
 	return ask, nil
+}
+
+func (q ListQuery) checkOptions() error {
+	switch {
+	case q.CountOnly && q.States:
+		return invalidf("a count has no states; request either the count or the states")
+	case q.Offset < 0:
+		return invalidf("the offset %d is negative", q.Offset)
+	case q.Offset > 0 && q.CountOnly:
+		return invalidf("a count has no offset; to get a page and the count together, request the total")
+	case q.Offset > 0 && q.After != "":
+		return invalidf("an offset cannot be combined with after; to continue from the previous page, leave out the offset")
+	case q.Last != "" && q.First > q.Last:
+		return invalidf("the first key %.40q sorts after the last key %.40q; the first is the lower one, also in descending order",
+			q.First, q.Last)
+	case strings.Contains(q.First+q.Last, "\x00") || !utf8.ValidString(q.First) || !utf8.ValidString(q.Last):
+		return invalidf("the first or last key has a zero byte or is not valid UTF-8, unlike all keys of actors")
+	}
+	return nil
 }
 
 func (q ListQuery) pageSize() uint32 {
@@ -136,7 +168,7 @@ func (q ListQuery) pageSize() uint32 {
 // an actor whose list is empty has no entry in that index.
 //
 // A value in a filter has up to 512 bytes. Longer values in states are found by prefix or range, and ordered by their first
-// 513 bytes. A filter selects up to 100 ranges of the index: "country in (NZ, AU)" selects two, and adding "and age != 18"
+// 513 bytes. A filter selects up to 1,000 ranges of the index: "country in (NZ, AU)" selects two, and adding "and age != 18"
 // splits each, which makes four.
 //
 // An actor whose indexed values change during the iteration may be missing or appear twice. An

@@ -18,8 +18,9 @@ type StatePage[S proto.Message] struct {
 	// Next is the After of the next page; empty on the last one. A page can be shorter than its
 	// limit and still have a Next; see [PageBytesMax].
 	Next string
-	// MaxAge is as in [ListPage].
+	// MaxAge and Total are as in [ListPage].
 	MaxAge time.Duration
+	Total  uint64
 }
 
 // Listed is an actor on a [StatePage].
@@ -49,7 +50,7 @@ func ListStates[S proto.Message](ctx context.Context, d Directory, q ListQuery) 
 	if err != nil {
 		return nil, err
 	}
-	page := &StatePage[S]{Next: list.Next, MaxAge: list.MaxAge}
+	page := &StatePage[S]{Next: list.Next, MaxAge: list.MaxAge, Total: list.Total}
 	for _, a := range list.Actors {
 		if uint64(len(a.GetState())) != a.GetStateBytes() {
 			return nil, fmt.Errorf("%T listed %s/%s without its state; it must support ListQuery.States", d, q.Kind, a.GetKey())

@@ -1021,15 +1021,177 @@ func (x *SearchRequest) GetMaxLagMs() uint32 {
 	return 0
 }
 
+// PageRequest selects actors by their keys or by an index. It is separate from SearchRequest,
+// where an older node would ignore the further fields.
+type PageRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Without where and order_by: only keys that start with it.
+	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// A filter on indexed fields, such as: status in (OPEN, PAID)
+	Where string `protobuf:"bytes,3,opt,name=where,proto3" json:"where,omitempty"`
+	// next of the previous page.
+	After string `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
+	// Maximum number of actors; 0 means 100, and 1000 is the limit.
+	Limit uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Reverses the order.
+	Descending bool `protobuf:"varint,6,opt,name=descending,proto3" json:"descending,omitempty"`
+	// Includes each actor's state. The page then ends before its states exceed 2 MiB, but has at
+	// least one actor.
+	States bool `protobuf:"varint,7,opt,name=states,proto3" json:"states,omitempty"`
+	// Only count the actors.
+	Count    bool   `protobuf:"varint,8,opt,name=count,proto3" json:"count,omitempty"`
+	MaxLagMs uint32 `protobuf:"varint,9,opt,name=max_lag_ms,json=maxLagMs,proto3" json:"max_lag_ms,omitempty"`
+	// Sorts by these indexed fields, separated by commas.
+	OrderBy string `protobuf:"bytes,10,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
+	// Without where and order_by: only keys from first to last, both included. An empty key is no bound.
+	First string `protobuf:"bytes,11,opt,name=first,proto3" json:"first,omitempty"`
+	Last  string `protobuf:"bytes,12,opt,name=last,proto3" json:"last,omitempty"`
+	// Skips this many actors. It can't be combined with after.
+	Offset uint32 `protobuf:"varint,13,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Also counts the actors of all pages, as SearchResponse.count.
+	Total         bool `protobuf:"varint,14,opt,name=total,proto3" json:"total,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PageRequest) Reset() {
+	*x = PageRequest{}
+	mi := &file_api_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PageRequest) ProtoMessage() {}
+
+func (x *PageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PageRequest.ProtoReflect.Descriptor instead.
+func (*PageRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PageRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PageRequest) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *PageRequest) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
+func (x *PageRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *PageRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *PageRequest) GetDescending() bool {
+	if x != nil {
+		return x.Descending
+	}
+	return false
+}
+
+func (x *PageRequest) GetStates() bool {
+	if x != nil {
+		return x.States
+	}
+	return false
+}
+
+func (x *PageRequest) GetCount() bool {
+	if x != nil {
+		return x.Count
+	}
+	return false
+}
+
+func (x *PageRequest) GetMaxLagMs() uint32 {
+	if x != nil {
+		return x.MaxLagMs
+	}
+	return 0
+}
+
+func (x *PageRequest) GetOrderBy() string {
+	if x != nil {
+		return x.OrderBy
+	}
+	return ""
+}
+
+func (x *PageRequest) GetFirst() string {
+	if x != nil {
+		return x.First
+	}
+	return ""
+}
+
+func (x *PageRequest) GetLast() string {
+	if x != nil {
+		return x.Last
+	}
+	return ""
+}
+
+func (x *PageRequest) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *PageRequest) GetTotal() bool {
+	if x != nil {
+		return x.Total
+	}
+	return false
+}
+
 // SearchResponse is one page.
 type SearchResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Actors []*ListedActor         `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
 	// The value of after for the next page; empty: this was the last.
 	Next string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
-	// With count.
+	// With count or total.
 	Count uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
-	// With where: the fields of the index that answered, separated by commas.
+	// With where or order_by: the fields of the index that answered, separated by commas.
 	Index string `protobuf:"bytes,4,opt,name=index,proto3" json:"index,omitempty"`
 	// The page reflects every command that was acknowledged this long before it was complete.
 	MaxAgeMs uint32 `protobuf:"varint,5,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
@@ -1041,7 +1203,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1215,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1228,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{11}
+	return file_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SearchResponse) GetActors() []*ListedActor {
@@ -1128,7 +1290,7 @@ type OutcomeRequest struct {
 
 func (x *OutcomeRequest) Reset() {
 	*x = OutcomeRequest{}
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1140,7 +1302,7 @@ func (x *OutcomeRequest) String() string {
 func (*OutcomeRequest) ProtoMessage() {}
 
 func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1153,7 +1315,7 @@ func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRequest.ProtoReflect.Descriptor instead.
 func (*OutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{12}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OutcomeRequest) GetKind() string {
@@ -1217,7 +1379,7 @@ type OutcomeResponse struct {
 
 func (x *OutcomeResponse) Reset() {
 	*x = OutcomeResponse{}
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1391,7 @@ func (x *OutcomeResponse) String() string {
 func (*OutcomeResponse) ProtoMessage() {}
 
 func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1404,7 @@ func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResponse.ProtoReflect.Descriptor instead.
 func (*OutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{13}
+	return file_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OutcomeResponse) GetState() OutcomeState {
@@ -1308,7 +1470,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1482,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1495,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{14}
+	return file_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchRequest) GetKind() string {
@@ -1372,7 +1534,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1546,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1559,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{15}
+	return file_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchResponse) GetPosition() string {
@@ -1437,7 +1599,7 @@ type LiveRequest struct {
 
 func (x *LiveRequest) Reset() {
 	*x = LiveRequest{}
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1611,7 @@ func (x *LiveRequest) String() string {
 func (*LiveRequest) ProtoMessage() {}
 
 func (x *LiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1624,7 @@ func (x *LiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveRequest.ProtoReflect.Descriptor instead.
 func (*LiveRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{16}
+	return file_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LiveRequest) GetKind() string {
@@ -1518,7 +1680,7 @@ type LiveResponse struct {
 
 func (x *LiveResponse) Reset() {
 	*x = LiveResponse{}
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1692,7 @@ func (x *LiveResponse) String() string {
 func (*LiveResponse) ProtoMessage() {}
 
 func (x *LiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1705,7 @@ func (x *LiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveResponse.ProtoReflect.Descriptor instead.
 func (*LiveResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{17}
+	return file_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LiveResponse) GetPayload() []byte {
@@ -1677,7 +1839,26 @@ const file_api_proto_rawDesc = "" +
 	"\x06states\x18\a \x01(\bR\x06states\x12\x14\n" +
 	"\x05count\x18\b \x01(\bR\x05count\x12\x1c\n" +
 	"\n" +
-	"max_lag_ms\x18\t \x01(\rR\bmaxLagMs\"\xbe\x01\n" +
+	"max_lag_ms\x18\t \x01(\rR\bmaxLagMs\"\xda\x02\n" +
+	"\vPageRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x14\n" +
+	"\x05where\x18\x03 \x01(\tR\x05where\x12\x14\n" +
+	"\x05after\x18\x04 \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\x12\x1e\n" +
+	"\n" +
+	"descending\x18\x06 \x01(\bR\n" +
+	"descending\x12\x16\n" +
+	"\x06states\x18\a \x01(\bR\x06states\x12\x14\n" +
+	"\x05count\x18\b \x01(\bR\x05count\x12\x1c\n" +
+	"\n" +
+	"max_lag_ms\x18\t \x01(\rR\bmaxLagMs\x12\x19\n" +
+	"\border_by\x18\n" +
+	" \x01(\tR\aorderBy\x12\x14\n" +
+	"\x05first\x18\v \x01(\tR\x05first\x12\x12\n" +
+	"\x04last\x18\f \x01(\tR\x04last\x12\x16\n" +
+	"\x06offset\x18\r \x01(\rR\x06offset\x12\x14\n" +
+	"\x05total\x18\x0e \x01(\bR\x05total\"\xbe\x01\n" +
 	"\x0eSearchResponse\x12/\n" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +
@@ -1723,14 +1904,15 @@ const file_api_proto_rawDesc = "" +
 	"\tpartition\x18\x03 \x01(\x04R\tpartition\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x1d\n" +
 	"\n" +
-	"keep_alive\x18\x05 \x01(\bR\tkeepAlive2\xc3\x04\n" +
+	"keep_alive\x18\x05 \x01(\bR\tkeepAlive2\x80\x05\n" +
 	"\fActorService\x12?\n" +
 	"\x06Invoke\x12\x19.ringmaster.InvokeRequest\x1a\x1a.ringmaster.InvokeResponse\x12?\n" +
 	"\x06Delete\x12\x19.ringmaster.DeleteRequest\x1a\x1a.ringmaster.DeleteResponse\x129\n" +
 	"\x04Read\x12\x17.ringmaster.ReadRequest\x1a\x18.ringmaster.ReadResponse\x129\n" +
 	"\x04List\x12\x17.ringmaster.ListRequest\x1a\x18.ringmaster.ListResponse\x129\n" +
 	"\x04Find\x12\x17.ringmaster.FindRequest\x1a\x18.ringmaster.FindResponse\x12?\n" +
-	"\x06Search\x12\x19.ringmaster.SearchRequest\x1a\x1a.ringmaster.SearchResponse\x12B\n" +
+	"\x06Search\x12\x19.ringmaster.SearchRequest\x1a\x1a.ringmaster.SearchResponse\x12;\n" +
+	"\x04Page\x12\x17.ringmaster.PageRequest\x1a\x1a.ringmaster.SearchResponse\x12B\n" +
 	"\aOutcome\x12\x1a.ringmaster.OutcomeRequest\x1a\x1b.ringmaster.OutcomeResponse\x12>\n" +
 	"\x05Watch\x12\x18.ringmaster.WatchRequest\x1a\x19.ringmaster.WatchResponse0\x01\x12;\n" +
 	"\x04Live\x12\x17.ringmaster.LiveRequest\x1a\x18.ringmaster.LiveResponse0\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
@@ -1747,7 +1929,7 @@ func file_api_proto_rawDescGZIP() []byte {
 	return file_api_proto_rawDescData
 }
 
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_api_proto_goTypes = []any{
 	(*InvokeRequest)(nil),   // 0: ringmaster.InvokeRequest
 	(*InvokeResponse)(nil),  // 1: ringmaster.InvokeResponse
@@ -1760,48 +1942,51 @@ var file_api_proto_goTypes = []any{
 	(*FindRequest)(nil),     // 8: ringmaster.FindRequest
 	(*FindResponse)(nil),    // 9: ringmaster.FindResponse
 	(*SearchRequest)(nil),   // 10: ringmaster.SearchRequest
-	(*SearchResponse)(nil),  // 11: ringmaster.SearchResponse
-	(*OutcomeRequest)(nil),  // 12: ringmaster.OutcomeRequest
-	(*OutcomeResponse)(nil), // 13: ringmaster.OutcomeResponse
-	(*WatchRequest)(nil),    // 14: ringmaster.WatchRequest
-	(*WatchResponse)(nil),   // 15: ringmaster.WatchResponse
-	(*LiveRequest)(nil),     // 16: ringmaster.LiveRequest
-	(*LiveResponse)(nil),    // 17: ringmaster.LiveResponse
-	(*ActorState)(nil),      // 18: ringmaster.ActorState
-	(*ListedActor)(nil),     // 19: ringmaster.ListedActor
-	(OutcomeState)(0),       // 20: ringmaster.OutcomeState
-	(*Rejection)(nil),       // 21: ringmaster.Rejection
-	(*EventRow)(nil),        // 22: ringmaster.EventRow
+	(*PageRequest)(nil),     // 11: ringmaster.PageRequest
+	(*SearchResponse)(nil),  // 12: ringmaster.SearchResponse
+	(*OutcomeRequest)(nil),  // 13: ringmaster.OutcomeRequest
+	(*OutcomeResponse)(nil), // 14: ringmaster.OutcomeResponse
+	(*WatchRequest)(nil),    // 15: ringmaster.WatchRequest
+	(*WatchResponse)(nil),   // 16: ringmaster.WatchResponse
+	(*LiveRequest)(nil),     // 17: ringmaster.LiveRequest
+	(*LiveResponse)(nil),    // 18: ringmaster.LiveResponse
+	(*ActorState)(nil),      // 19: ringmaster.ActorState
+	(*ListedActor)(nil),     // 20: ringmaster.ListedActor
+	(OutcomeState)(0),       // 21: ringmaster.OutcomeState
+	(*Rejection)(nil),       // 22: ringmaster.Rejection
+	(*EventRow)(nil),        // 23: ringmaster.EventRow
 }
 var file_api_proto_depIdxs = []int32{
-	18, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
-	19, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
-	19, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
-	19, // 3: ringmaster.SearchResponse.actors:type_name -> ringmaster.ListedActor
-	20, // 4: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
-	21, // 5: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
-	22, // 6: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
-	21, // 7: ringmaster.LiveResponse.rejection:type_name -> ringmaster.Rejection
+	19, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
+	20, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
+	20, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
+	20, // 3: ringmaster.SearchResponse.actors:type_name -> ringmaster.ListedActor
+	21, // 4: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
+	22, // 5: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
+	23, // 6: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
+	22, // 7: ringmaster.LiveResponse.rejection:type_name -> ringmaster.Rejection
 	0,  // 8: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
 	2,  // 9: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
 	4,  // 10: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
 	6,  // 11: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
 	8,  // 12: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
 	10, // 13: ringmaster.ActorService.Search:input_type -> ringmaster.SearchRequest
-	12, // 14: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
-	14, // 15: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
-	16, // 16: ringmaster.ActorService.Live:input_type -> ringmaster.LiveRequest
-	1,  // 17: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
-	3,  // 18: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
-	5,  // 19: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
-	7,  // 20: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
-	9,  // 21: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
-	11, // 22: ringmaster.ActorService.Search:output_type -> ringmaster.SearchResponse
-	13, // 23: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
-	15, // 24: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
-	17, // 25: ringmaster.ActorService.Live:output_type -> ringmaster.LiveResponse
-	17, // [17:26] is the sub-list for method output_type
-	8,  // [8:17] is the sub-list for method input_type
+	11, // 14: ringmaster.ActorService.Page:input_type -> ringmaster.PageRequest
+	13, // 15: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
+	15, // 16: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
+	17, // 17: ringmaster.ActorService.Live:input_type -> ringmaster.LiveRequest
+	1,  // 18: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
+	3,  // 19: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
+	5,  // 20: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
+	7,  // 21: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
+	9,  // 22: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
+	12, // 23: ringmaster.ActorService.Search:output_type -> ringmaster.SearchResponse
+	12, // 24: ringmaster.ActorService.Page:output_type -> ringmaster.SearchResponse
+	14, // 25: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
+	16, // 26: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
+	18, // 27: ringmaster.ActorService.Live:output_type -> ringmaster.LiveResponse
+	18, // [18:28] is the sub-list for method output_type
+	8,  // [8:18] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1820,7 +2005,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

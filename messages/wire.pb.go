@@ -1154,7 +1154,10 @@ type ListActors struct {
 	// ActorList.next_after.
 	Count bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
 	// Takes precedence over limit.
-	Merge         *MergePartitions `protobuf:"bytes,6,opt,name=merge,proto3" json:"merge,omitempty"`
+	Merge *MergePartitions `protobuf:"bytes,6,opt,name=merge,proto3" json:"merge,omitempty"`
+	// Only keys from first to last, both included. An empty key is no bound. See ActorList.bounded.
+	First         string `protobuf:"bytes,7,opt,name=first,proto3" json:"first,omitempty"`
+	Last          string `protobuf:"bytes,8,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,6 +1234,20 @@ func (x *ListActors) GetMerge() *MergePartitions {
 	return nil
 }
 
+func (x *ListActors) GetFirst() string {
+	if x != nil {
+		return x.First
+	}
+	return ""
+}
+
+func (x *ListActors) GetLast() string {
+	if x != nil {
+		return x.Last
+	}
+	return ""
+}
+
 // ReadPage adds options to a list or a lookup. It is a question of its own, which older nodes
 // reject. They would ignore new fields of ListActors, or relay them without checking the
 // permission to read states.
@@ -1246,7 +1263,10 @@ type ReadPage struct {
 	// Adds the state of each actor, in order, if it fits into what is left of state_bytes.
 	States bool `protobuf:"varint,4,opt,name=states,proto3" json:"states,omitempty"`
 	// The limit for the states of each partition. Merged partitions pool it, up to the size of a page.
-	StateBytes    uint32 `protobuf:"varint,5,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
+	StateBytes uint32 `protobuf:"varint,5,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
+	// Asks for the actors' positions instead of the actors, for an offset. The limit is then 10,000. Nodes before 0.7.0
+	// answer with actors.
+	PositionsOnly bool `protobuf:"varint,6,opt,name=positions_only,json=positionsOnly,proto3" json:"positions_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1327,6 +1347,13 @@ func (x *ReadPage) GetStateBytes() uint32 {
 	return 0
 }
 
+func (x *ReadPage) GetPositionsOnly() bool {
+	if x != nil {
+		return x.PositionsOnly
+	}
+	return false
+}
+
 type isReadPage_Selection interface {
 	isReadPage_Selection()
 }
@@ -1352,8 +1379,12 @@ type ActorList struct {
 	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	// With more: continue after this key. It is not always that of the last actor, because
 	// one answer covers a limited number of rows.
-	NextAfter     string            `protobuf:"bytes,4,opt,name=next_after,json=nextAfter,proto3" json:"next_after,omitempty"`
-	Merged        *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
+	NextAfter string            `protobuf:"bytes,4,opt,name=next_after,json=nextAfter,proto3" json:"next_after,omitempty"`
+	Merged    *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
+	// The answer observes ListActors.first and last. Nodes before 0.7.0 ignore them.
+	Bounded bool `protobuf:"varint,7,opt,name=bounded,proto3" json:"bounded,omitempty"`
+	// The keys, with ReadPage.positions_only.
+	Positions     [][]byte `protobuf:"bytes,8,rep,name=positions,proto3" json:"positions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1419,6 +1450,20 @@ func (x *ActorList) GetNextAfter() string {
 func (x *ActorList) GetMerged() *MergedPartitions {
 	if x != nil {
 		return x.Merged
+	}
+	return nil
+}
+
+func (x *ActorList) GetBounded() bool {
+	if x != nil {
+		return x.Bounded
+	}
+	return false
+}
+
+func (x *ActorList) GetPositions() [][]byte {
+	if x != nil {
+		return x.Positions
 	}
 	return nil
 }
@@ -1530,8 +1575,12 @@ type FoundActors struct {
 	// The position to continue after; empty: there are no more actors.
 	Next []byte `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
 	// The answers of the following partitions. Their index is ready and omitted.
-	Others        []*FoundActors    `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
-	Merged        *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
+	Others []*FoundActors    `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
+	Merged *MergedPartitions `protobuf:"bytes,6,opt,name=merged,proto3" json:"merged,omitempty"`
+	// The answer observes FindActors.order_by. Nodes before 0.7.0 ignore it.
+	Ordered bool `protobuf:"varint,7,opt,name=ordered,proto3" json:"ordered,omitempty"`
+	// With ReadPage.positions_only.
+	Positions     [][]byte `protobuf:"bytes,8,rep,name=positions,proto3" json:"positions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1608,6 +1657,20 @@ func (x *FoundActors) GetMerged() *MergedPartitions {
 	return nil
 }
 
+func (x *FoundActors) GetOrdered() bool {
+	if x != nil {
+		return x.Ordered
+	}
+	return false
+}
+
+func (x *FoundActors) GetPositions() [][]byte {
+	if x != nil {
+		return x.Positions
+	}
+	return nil
+}
+
 // FoundActor is an actor with its position in an index.
 type FoundActor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1667,7 +1730,9 @@ type ReadActor struct {
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Key   string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// Asks for ActorState.related. Only nodes may set it, because the answer names actors of other kinds.
-	Related       bool `protobuf:"varint,220,opt,name=related,proto3" json:"related,omitempty"`
+	Related bool `protobuf:"varint,220,opt,name=related,proto3" json:"related,omitempty"`
+	// Asks for ActorState.entries.
+	Entries       *ReadEntries `protobuf:"bytes,3,opt,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1723,6 +1788,138 @@ func (x *ReadActor) GetRelated() bool {
 	return false
 }
 
+func (x *ReadActor) GetEntries() *ReadEntries {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// ReadEntries selects one page of a bucket's entries.
+type ReadEntries struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Bucket string                 `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
+	// Only entries with this key or a later one.
+	From []byte `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	// Maximum number of entries; 0 means 1000, the limit.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadEntries) Reset() {
+	*x = ReadEntries{}
+	mi := &file_wire_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadEntries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadEntries) ProtoMessage() {}
+
+func (x *ReadEntries) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadEntries.ProtoReflect.Descriptor instead.
+func (*ReadEntries) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ReadEntries) GetBucket() string {
+	if x != nil {
+		return x.Bucket
+	}
+	return ""
+}
+
+func (x *ReadEntries) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *ReadEntries) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// EntryPage is some consecutive entries of a bucket.
+type EntryPage struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Entries []*BucketWrite         `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	// There are more entries, and next is the key of the first one.
+	More          bool   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	Next          []byte `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryPage) Reset() {
+	*x = EntryPage{}
+	mi := &file_wire_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryPage) ProtoMessage() {}
+
+func (x *EntryPage) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryPage.ProtoReflect.Descriptor instead.
+func (*EntryPage) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *EntryPage) GetEntries() []*BucketWrite {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *EntryPage) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *EntryPage) GetNext() []byte {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
 // ActorState answers ReadActor.
 type ActorState struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1738,14 +1935,16 @@ type ActorState struct {
 	// answer of a slave.
 	Locked *LockedActor `protobuf:"bytes,160,opt,name=locked,proto3" json:"locked,omitempty"`
 	// The first entries of its topics, watches, watchers and members.
-	Related       []*Related `protobuf:"bytes,220,rep,name=related,proto3" json:"related,omitempty"`
+	Related []*Related `protobuf:"bytes,220,rep,name=related,proto3" json:"related,omitempty"`
+	// Answers ReadActor.entries. Nodes before 0.7.0 leave it out.
+	Entries       *EntryPage `protobuf:"bytes,7,opt,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1956,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +1969,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1829,6 +2028,13 @@ func (x *ActorState) GetRelated() []*Related {
 	return nil
 }
 
+func (x *ActorState) GetEntries() *EntryPage {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 // Related is the other end of a subscription, a watch or a membership.
 type Related struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1846,7 +2052,7 @@ type Related struct {
 
 func (x *Related) Reset() {
 	*x = Related{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +2064,7 @@ func (x *Related) String() string {
 func (*Related) ProtoMessage() {}
 
 func (x *Related) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +2077,7 @@ func (x *Related) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Related.ProtoReflect.Descriptor instead.
 func (*Related) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Related) GetBucket() string {
@@ -1921,7 +2127,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +2139,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2152,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1981,7 +2187,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1993,7 +2199,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2212,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -2063,7 +2269,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2281,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2294,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -2140,7 +2346,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2152,7 +2358,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2371,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -2249,7 +2455,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2467,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2480,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -2311,7 +2517,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2323,7 +2529,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2336,7 +2542,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -2394,7 +2600,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2612,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2625,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -2460,7 +2666,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2678,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2691,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2526,7 +2732,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2744,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2757,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2649,7 +2855,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2867,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2880,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2855,7 +3061,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2867,7 +3073,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2880,7 +3086,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2902,7 +3108,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2914,7 +3120,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2927,7 +3133,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2961,7 +3167,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3179,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3192,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Route) GetClusterId() string {
@@ -3052,7 +3258,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3270,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3077,7 +3283,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -3154,7 +3360,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3166,7 +3372,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3179,7 +3385,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -3306,7 +3512,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3524,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3537,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Row) GetKey() []byte {
@@ -3368,7 +3574,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3586,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3599,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -3465,7 +3671,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3477,7 +3683,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3490,7 +3696,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3611,7 +3817,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3829,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3842,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3885,7 +4091,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3897,7 +4103,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3910,7 +4116,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3973,7 +4179,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3985,7 +4191,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3998,7 +4204,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -4063,7 +4269,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4075,7 +4281,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4088,7 +4294,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -4139,7 +4345,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4151,7 +4357,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4164,7 +4370,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -4205,7 +4411,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4423,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4436,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -4289,7 +4495,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4301,7 +4507,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4314,7 +4520,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -4410,7 +4616,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4628,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4641,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -4492,7 +4698,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4504,7 +4710,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4517,7 +4723,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4640,7 +4846,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4652,7 +4858,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4665,7 +4871,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4737,7 +4943,7 @@ type ZoneHealth struct {
 
 func (x *ZoneHealth) Reset() {
 	*x = ZoneHealth{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4955,7 @@ func (x *ZoneHealth) String() string {
 func (*ZoneHealth) ProtoMessage() {}
 
 func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4968,7 @@ func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ZoneHealth.ProtoReflect.Descriptor instead.
 func (*ZoneHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ZoneHealth) GetName() string {
@@ -4798,7 +5004,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4810,7 +5016,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4823,7 +5029,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4889,7 +5095,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4901,7 +5107,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4914,7 +5120,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4992,7 +5198,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5004,7 +5210,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5017,7 +5223,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -5101,7 +5307,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5319,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5332,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -5198,7 +5404,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5416,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5429,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -5302,7 +5508,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5520,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5533,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -5398,7 +5604,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5410,7 +5616,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5423,7 +5629,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -5461,7 +5667,7 @@ type TableChange struct {
 
 func (x *TableChange) Reset() {
 	*x = TableChange{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5473,7 +5679,7 @@ func (x *TableChange) String() string {
 func (*TableChange) ProtoMessage() {}
 
 func (x *TableChange) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5486,7 +5692,7 @@ func (x *TableChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
 func (*TableChange) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *TableChange) GetBaseEpoch() uint64 {
@@ -5548,7 +5754,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5560,7 +5766,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5573,7 +5779,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -5594,7 +5800,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5606,7 +5812,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5619,7 +5825,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -5646,7 +5852,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5658,7 +5864,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5671,7 +5877,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5700,7 +5906,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5712,7 +5918,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5725,7 +5931,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{58}
+	return file_wire_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5783,7 +5989,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5795,7 +6001,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[59]
+	mi := &file_wire_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5808,7 +6014,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{59}
+	return file_wire_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5844,7 +6050,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5856,7 +6062,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[60]
+	mi := &file_wire_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5869,7 +6075,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{60}
+	return file_wire_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5889,7 +6095,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5901,7 +6107,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[61]
+	mi := &file_wire_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5914,7 +6120,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{61}
+	return file_wire_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5942,7 +6148,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[62]
+	mi := &file_wire_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5954,7 +6160,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[62]
+	mi := &file_wire_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5967,7 +6173,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{62}
+	return file_wire_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -6009,7 +6215,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[63]
+	mi := &file_wire_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6227,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[63]
+	mi := &file_wire_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6240,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{63}
+	return file_wire_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -6127,7 +6333,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x04send\x18\x01 \x01(\v2\x15.ringmaster.RequestIDR\x04send\">\n" +
 	"\x0fTogetherReplies\x12+\n" +
 	"\areplies\x18\x01 \x03(\v2\x11.ringmaster.ReplyR\areplies\"\r\n" +
-	"\vAskErasures\"\xad\x01\n" +
+	"\vAskErasures\"\xd7\x01\n" +
 	"\n" +
 	"ListActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
@@ -6135,7 +6341,9 @@ const file_wire_proto_rawDesc = "" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05count\x18\x05 \x01(\bR\x05count\x121\n" +
-	"\x05merge\x18\x06 \x01(\v2\x1b.ringmaster.MergePartitionsR\x05merge\"\xcc\x01\n" +
+	"\x05merge\x18\x06 \x01(\v2\x1b.ringmaster.MergePartitionsR\x05merge\x12\x14\n" +
+	"\x05first\x18\a \x01(\tR\x05first\x12\x12\n" +
+	"\x04last\x18\b \x01(\tR\x04last\"\xf3\x01\n" +
 	"\bReadPage\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18\x02 \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x12\x1e\n" +
@@ -6144,15 +6352,18 @@ const file_wire_proto_rawDesc = "" +
 	"descending\x12\x16\n" +
 	"\x06states\x18\x04 \x01(\bR\x06states\x12\x1f\n" +
 	"\vstate_bytes\x18\x05 \x01(\rR\n" +
-	"stateBytesB\v\n" +
-	"\tselection\"\xbb\x01\n" +
+	"stateBytes\x12%\n" +
+	"\x0epositions_only\x18\x06 \x01(\bR\rpositionsOnlyB\v\n" +
+	"\tselection\"\xf3\x01\n" +
 	"\tActorList\x12/\n" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04more\x18\x03 \x01(\bR\x04more\x12\x1d\n" +
 	"\n" +
 	"next_after\x18\x04 \x01(\tR\tnextAfter\x124\n" +
-	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\"\xcf\x01\n" +
+	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\x12\x18\n" +
+	"\abounded\x18\a \x01(\bR\abounded\x12\x1c\n" +
+	"\tpositions\x18\b \x03(\fR\tpositions\"\xcf\x01\n" +
 	"\vListedActor\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1f\n" +
@@ -6161,22 +6372,33 @@ const file_wire_proto_rawDesc = "" +
 	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
 	"\x06values\x18< \x03(\tR\x06values\x12\x14\n" +
 	"\x05state\x18= \x01(\fR\x05state\x12\x1a\n" +
-	"\boutdated\x18> \x01(\bR\boutdated\"\xfd\x01\n" +
+	"\boutdated\x18> \x01(\bR\boutdated\"\xb5\x02\n" +
 	"\vFoundActors\x12-\n" +
 	"\x05index\x18\x01 \x01(\v2\x17.ringmaster.IndexStatusR\x05index\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.ringmaster.FoundActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\fR\x04next\x12/\n" +
 	"\x06others\x18\x05 \x03(\v2\x17.ringmaster.FoundActorsR\x06others\x124\n" +
-	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\"W\n" +
+	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\x12\x18\n" +
+	"\aordered\x18\a \x01(\bR\aordered\x12\x1c\n" +
+	"\tpositions\x18\b \x03(\fR\tpositions\"W\n" +
 	"\n" +
 	"FoundActor\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
-	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"L\n" +
+	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"\x7f\n" +
 	"\tReadActor\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x19\n" +
-	"\arelated\x18\xdc\x01 \x01(\bR\arelated\"\xdc\x02\n" +
+	"\arelated\x18\xdc\x01 \x01(\bR\arelated\x121\n" +
+	"\aentries\x18\x03 \x01(\v2\x17.ringmaster.ReadEntriesR\aentries\"O\n" +
+	"\vReadEntries\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\fR\x04from\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"f\n" +
+	"\tEntryPage\x121\n" +
+	"\aentries\x18\x01 \x03(\v2\x17.ringmaster.BucketWriteR\aentries\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\x12\x12\n" +
+	"\x04next\x18\x03 \x01(\fR\x04next\"\x8d\x03\n" +
 	"\n" +
 	"ActorState\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12\x18\n" +
@@ -6186,7 +6408,8 @@ const file_wire_proto_rawDesc = "" +
 	"\abuckets\x18\x05 \x03(\v2\x16.ringmaster.BucketSizeR\abuckets\x12.\n" +
 	"\x05sends\x18\x06 \x01(\v2\x18.ringmaster.PendingSendsR\x05sends\x120\n" +
 	"\x06locked\x18\xa0\x01 \x01(\v2\x17.ringmaster.LockedActorR\x06locked\x12.\n" +
-	"\arelated\x18\xdc\x01 \x03(\v2\x13.ringmaster.RelatedR\arelated\"{\n" +
+	"\arelated\x18\xdc\x01 \x03(\v2\x13.ringmaster.RelatedR\arelated\x12/\n" +
+	"\aentries\x18\a \x01(\v2\x15.ringmaster.EntryPageR\aentries\"{\n" +
 	"\aRelated\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -6594,7 +6817,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -6614,185 +6837,191 @@ var file_wire_proto_goTypes = []any{
 	(*FoundActors)(nil),        // 15: ringmaster.FoundActors
 	(*FoundActor)(nil),         // 16: ringmaster.FoundActor
 	(*ReadActor)(nil),          // 17: ringmaster.ReadActor
-	(*ActorState)(nil),         // 18: ringmaster.ActorState
-	(*Related)(nil),            // 19: ringmaster.Related
-	(*PendingSends)(nil),       // 20: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 21: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 22: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 23: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 24: ringmaster.EventPosition
-	(*EventList)(nil),          // 25: ringmaster.EventList
-	(*Event)(nil),              // 26: ringmaster.Event
-	(*AskOutcome)(nil),         // 27: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 28: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 29: ringmaster.Reply
-	(*CallBatch)(nil),          // 30: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 31: ringmaster.ReplyBatch
-	(*Route)(nil),              // 32: ringmaster.Route
-	(*RaftBatch)(nil),          // 33: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 34: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 35: ringmaster.Row
-	(*SnapshotAck)(nil),        // 36: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 37: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 38: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 39: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 40: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 41: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 42: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 43: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 44: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 45: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 46: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 47: ringmaster.ClusterHealth
-	(*ZoneHealth)(nil),         // 48: ringmaster.ZoneHealth
-	(*JoiningNode)(nil),        // 49: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 50: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 51: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 52: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 53: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 54: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 55: ringmaster.TableUpdate
-	(*TableChange)(nil),        // 56: ringmaster.TableChange
-	(*TableRequest)(nil),       // 57: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 58: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 59: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 60: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 61: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 62: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 63: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 64: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 65: ringmaster.Mastership
-	(*RequestID)(nil),          // 66: ringmaster.RequestID
-	(*Cause)(nil),              // 67: ringmaster.Cause
-	(*TraceContext)(nil),       // 68: ringmaster.TraceContext
-	(*FindActors)(nil),         // 69: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 70: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 71: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 72: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 73: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 74: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 75: ringmaster.ReadUnlock
-	(*EnterGate)(nil),          // 76: ringmaster.EnterGate
-	(*LeaveGate)(nil),          // 77: ringmaster.LeaveGate
-	(*MergePartitions)(nil),    // 78: ringmaster.MergePartitions
-	(*MergedPartitions)(nil),   // 79: ringmaster.MergedPartitions
-	(*IndexStatus)(nil),        // 80: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 81: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 82: ringmaster.LockedActor
-	(*EventRow)(nil),           // 83: ringmaster.EventRow
-	(*Rejection)(nil),          // 84: ringmaster.Rejection
-	(*Member)(nil),             // 85: ringmaster.Member
-	(*AppliedRow)(nil),         // 86: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 87: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 88: ringmaster.DamageReport
-	(*Backlog)(nil),            // 89: ringmaster.Backlog
-	(*ContendedActor)(nil),     // 90: ringmaster.ContendedActor
-	(*TransactionCounts)(nil),  // 91: ringmaster.TransactionCounts
-	(*Assignment)(nil),         // 92: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 93: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 94: ringmaster.StandingState
-	(*Table)(nil),              // 95: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 96: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 97: ringmaster.Purges
-	(*CrashRecords)(nil),       // 98: ringmaster.CrashRecords
+	(*ReadEntries)(nil),        // 18: ringmaster.ReadEntries
+	(*EntryPage)(nil),          // 19: ringmaster.EntryPage
+	(*ActorState)(nil),         // 20: ringmaster.ActorState
+	(*Related)(nil),            // 21: ringmaster.Related
+	(*PendingSends)(nil),       // 22: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 23: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 24: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 25: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 26: ringmaster.EventPosition
+	(*EventList)(nil),          // 27: ringmaster.EventList
+	(*Event)(nil),              // 28: ringmaster.Event
+	(*AskOutcome)(nil),         // 29: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 30: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 31: ringmaster.Reply
+	(*CallBatch)(nil),          // 32: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 33: ringmaster.ReplyBatch
+	(*Route)(nil),              // 34: ringmaster.Route
+	(*RaftBatch)(nil),          // 35: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 36: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 37: ringmaster.Row
+	(*SnapshotAck)(nil),        // 38: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 39: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 40: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 41: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 42: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 43: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 44: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 45: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 46: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 47: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 48: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 49: ringmaster.ClusterHealth
+	(*ZoneHealth)(nil),         // 50: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 51: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 52: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 53: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 54: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 55: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 56: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 57: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 58: ringmaster.TableChange
+	(*TableRequest)(nil),       // 59: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 60: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 61: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 62: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 63: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 64: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 65: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 66: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 67: ringmaster.Mastership
+	(*RequestID)(nil),          // 68: ringmaster.RequestID
+	(*Cause)(nil),              // 69: ringmaster.Cause
+	(*TraceContext)(nil),       // 70: ringmaster.TraceContext
+	(*FindActors)(nil),         // 71: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 72: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 73: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 74: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 75: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 76: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 77: ringmaster.ReadUnlock
+	(*EnterGate)(nil),          // 78: ringmaster.EnterGate
+	(*LeaveGate)(nil),          // 79: ringmaster.LeaveGate
+	(*MergePartitions)(nil),    // 80: ringmaster.MergePartitions
+	(*MergedPartitions)(nil),   // 81: ringmaster.MergedPartitions
+	(*IndexStatus)(nil),        // 82: ringmaster.IndexStatus
+	(*BucketWrite)(nil),        // 83: ringmaster.BucketWrite
+	(*TimerChange)(nil),        // 84: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 85: ringmaster.LockedActor
+	(*EventRow)(nil),           // 86: ringmaster.EventRow
+	(*Rejection)(nil),          // 87: ringmaster.Rejection
+	(*Member)(nil),             // 88: ringmaster.Member
+	(*AppliedRow)(nil),         // 89: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 90: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 91: ringmaster.DamageReport
+	(*Backlog)(nil),            // 92: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 93: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 94: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 95: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 96: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 97: ringmaster.StandingState
+	(*Table)(nil),              // 98: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 99: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 100: ringmaster.Purges
+	(*CrashRecords)(nil),       // 101: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	66, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	67, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
-	7,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	68, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
-	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
-	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
-	6,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	5,  // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
-	11, // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	69, // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	70, // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	12, // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	17, // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	23, // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	27, // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	71, // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	10, // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	72, // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	73, // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	74, // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	75, // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
-	8,  // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
-	76, // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
-	77, // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
-	66, // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
-	29, // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
-	78, // 26: ringmaster.ListActors.merge:type_name -> ringmaster.MergePartitions
-	11, // 27: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	69, // 28: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	14, // 29: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	79, // 30: ringmaster.ActorList.merged:type_name -> ringmaster.MergedPartitions
-	80, // 31: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	16, // 32: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	15, // 33: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	79, // 34: ringmaster.FoundActors.merged:type_name -> ringmaster.MergedPartitions
-	14, // 35: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	81, // 36: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	22, // 37: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	20, // 38: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	82, // 39: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	19, // 40: ringmaster.ActorState.related:type_name -> ringmaster.Related
-	21, // 41: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	24, // 42: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	26, // 43: ringmaster.EventList.events:type_name -> ringmaster.Event
-	24, // 44: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	24, // 45: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	83, // 46: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	66, // 47: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 48: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	84, // 49: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 50: ringmaster.Reply.code:type_name -> ringmaster.Code
-	84, // 51: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 52: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	29, // 53: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	32, // 54: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	85, // 55: ringmaster.Route.members:type_name -> ringmaster.Member
-	35, // 56: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	86, // 57: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	87, // 58: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	85, // 59: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	38, // 60: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	88, // 61: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	54, // 62: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	40, // 63: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	39, // 64: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	89, // 65: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	90, // 66: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
-	91, // 67: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
-	52, // 68: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	53, // 69: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	92, // 70: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	47, // 71: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	49, // 72: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	50, // 73: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	51, // 74: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	89, // 75: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	49, // 76: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	48, // 77: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	88, // 78: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	93, // 79: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	93, // 80: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	40, // 81: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	94, // 82: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	95, // 83: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	56, // 84: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	95, // 85: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	96, // 86: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	96, // 87: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	65, // 88: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	97, // 89: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	98, // 90: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	68,  // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	69,  // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	7,   // 2: ringmaster.Call.question:type_name -> ringmaster.Question
+	70,  // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	4,   // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
+	3,   // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
+	6,   // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
+	5,   // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
+	11,  // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	71,  // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	72,  // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	12,  // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	17,  // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	25,  // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	29,  // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	73,  // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	10,  // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	74,  // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	75,  // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	76,  // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	77,  // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	8,   // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
+	78,  // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
+	79,  // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
+	68,  // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
+	31,  // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	80,  // 26: ringmaster.ListActors.merge:type_name -> ringmaster.MergePartitions
+	11,  // 27: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	71,  // 28: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	14,  // 29: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	81,  // 30: ringmaster.ActorList.merged:type_name -> ringmaster.MergedPartitions
+	82,  // 31: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	16,  // 32: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	15,  // 33: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	81,  // 34: ringmaster.FoundActors.merged:type_name -> ringmaster.MergedPartitions
+	14,  // 35: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	18,  // 36: ringmaster.ReadActor.entries:type_name -> ringmaster.ReadEntries
+	83,  // 37: ringmaster.EntryPage.entries:type_name -> ringmaster.BucketWrite
+	84,  // 38: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	24,  // 39: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	22,  // 40: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	85,  // 41: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	21,  // 42: ringmaster.ActorState.related:type_name -> ringmaster.Related
+	19,  // 43: ringmaster.ActorState.entries:type_name -> ringmaster.EntryPage
+	23,  // 44: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	26,  // 45: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	28,  // 46: ringmaster.EventList.events:type_name -> ringmaster.Event
+	26,  // 47: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	26,  // 48: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	86,  // 49: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	68,  // 50: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,   // 51: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	87,  // 52: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,   // 53: ringmaster.Reply.code:type_name -> ringmaster.Code
+	87,  // 54: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,   // 55: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	31,  // 56: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	34,  // 57: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	88,  // 58: ringmaster.Route.members:type_name -> ringmaster.Member
+	37,  // 59: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	89,  // 60: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	90,  // 61: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	88,  // 62: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	40,  // 63: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	91,  // 64: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	56,  // 65: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	42,  // 66: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	41,  // 67: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	92,  // 68: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	93,  // 69: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	94,  // 70: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	54,  // 71: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	55,  // 72: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	95,  // 73: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	49,  // 74: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	51,  // 75: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	52,  // 76: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	53,  // 77: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	92,  // 78: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	51,  // 79: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	50,  // 80: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	91,  // 81: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	96,  // 82: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	96,  // 83: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	42,  // 84: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	97,  // 85: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	98,  // 86: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	58,  // 87: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	98,  // 88: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	99,  // 89: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	99,  // 90: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	67,  // 91: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	100, // 92: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	101, // 93: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	94,  // [94:94] is the sub-list for method output_type
+	94,  // [94:94] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6835,7 +7064,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   64,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

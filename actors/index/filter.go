@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// FilterBytesMax limits the text of a filter.
-const FilterBytesMax = 16 << 10
+// FilterBytesMax limits the text of a filter. It is enough for a thousand quoted UUIDs.
+const FilterBytesMax = 48 << 10
 
 // The operators that are not spelled out elsewhere.
 const (

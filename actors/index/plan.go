@@ -41,9 +41,13 @@ func Plan(state protoreflect.MessageDescriptor, indexes []*Index, filter string,
 	return &s.Branches[0].Ranges[0], nil
 }
 
-// choose returns the index for a filter, and the comparisons of its first fields.
-func choose(state protoreflect.MessageDescriptor, indexes []*Index, filter string, after []byte) (*Index, [][]comparison, error) {
-	conditions, err := parseFilter(filter)
+// choose returns the index for a lookup, and the comparisons of its first fields.
+func choose(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors) (*Index, [][]comparison, error) {
+	var conditions []condition
+	var err error
+	if ask.GetWhere() != "" || ask.GetOrderBy() == "" {
+		conditions, err = parseFilter(ask.GetWhere())
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -56,9 +60,20 @@ func choose(state protoreflect.MessageDescriptor, indexes []*Index, filter strin
 		byField[name] = append(byField[name], c)
 	}
 	fitting := slices.DeleteFunc(slices.Clone(indexes), func(x *Index) bool { return !x.fits(byField) })
-	if len(fitting) == 0 {
+	if len(fitting) == 0 && len(conditions) > 0 {
 		return nil, nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
 	}
+	if ask.GetOrderBy() != "" {
+		order, err := parseOrder(state, ask.GetOrderBy())
+		if err != nil {
+			return nil, nil, err
+		}
+		fitting = slices.DeleteFunc(fitting, func(x *Index) bool { return !x.sortsBy(order, byField) })
+		if len(fitting) == 0 {
+			return nil, nil, &orderError{strings.Join(order, ","), indexes}
+		}
+	}
+	after := ask.GetAfter()
 	x := fitting[max(0, slices.IndexFunc(fitting, func(x *Index) bool { return bytes.HasPrefix(after, Prefix(x.ID)) }))]
 	if x.Fields[0].GetRepeated() {
 		x, err = x.forElement(byField[x.names[0]])
@@ -81,20 +96,29 @@ func choose(state protoreflect.MessageDescriptor, indexes []*Index, filter strin
 
 func describe(indexes []*Index) string {
 	if len(indexes) == 0 {
+		return listOf(indexes)
+	}
+	return listOf(indexes) + `; compare the first fields of one, and all but the last of them with = or "in"`
+}
+
+func listOf(indexes []*Index) string {
+	if len(indexes) == 0 {
 		return "the kind has no indexes (see actors.Index)"
 	}
 	names := make([]string, len(indexes))
 	for i, x := range indexes {
 		names[i] = "(" + x.Name + ")"
 	}
-	return "the kind has indexes on " + strings.Join(names, ", ") +
-		`; compare the first fields of one, and all but the last of them with = or "in"`
+	return "the kind has indexes on " + strings.Join(names, ", ")
 }
 
 // fits reports whether the index can find the matching entries without reading others.
 func (x *Index) fits(byField map[string][]condition) bool {
 	if len(byField) > len(x.names) {
 		return false
+	}
+	if len(byField) == 0 {
+		return !x.Fields[0].GetRepeated() // an actor would appear once for each element
 	}
 	last := len(byField) - 1
 	for _, name := range x.names[:last] {

@@ -14,7 +14,7 @@ import (
 
 // RangesMax limits the values after "in", and the ranges of an index that a filter selects. Lists
 // of values multiply the ranges, and != splits each range.
-const RangesMax = 100
+const RangesMax = 1000
 
 // merged follows the ID of the index in a position that is not an entry.
 const merged = present + 1
@@ -41,10 +41,10 @@ type Branch struct {
 // Position returns the position of one of the branch's entries.
 func (b *Branch) Position(entry []byte) []byte { return slices.Concat(b.tag, entry[len(b.fixed):]) }
 
-// Select returns the entries that answer a lookup, in the first index that fits its filter. They
+// Select returns the entries that answer a lookup, in the first index that fits its filter and order. They
 // follow ask.After, if it is a position. The index of a position, or of a [Prefix], takes precedence.
 func Select(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors, descending bool) (*Selection, error) {
-	x, fields, err := choose(state, indexes, ask.GetWhere(), ask.GetAfter())
+	x, fields, err := choose(state, indexes, ask)
 	if err != nil {
 		return nil, err
 	}
