@@ -52,9 +52,9 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/google/btree",
-		[]string{"actors/replica/rows/memstore", "cluster/consistency", "cluster/storage"},
+		[]string{"actors/replica/internal/ranges", "actors/replica/rows/memstore", "cluster/consistency", "cluster/storage"},
 		nil,
-		"ordered rows in memory: the simulated disk, the state that a simulation expects, and the records of damage",
+		"ordered rows in memory: cached lists, the simulated disk, the state that a simulation expects, and the records of damage",
 	},
 	{
 		"github.com/cockroachdb/pebble/v2",
