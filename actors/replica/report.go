@@ -50,7 +50,7 @@ func (r *Replica) unservedKinds() []string {
 // reports by itself.
 func (r *Replica) stores(kind string) bool {
 	return slices.ContainsFunc(r.state.Partitions(), func(pt *apply.Partition) (found bool) {
-		_ = pt.ScanActors(&messages.ListActors{Kind: kind}, func(string, []byte, error) error {
+		_ = pt.ScanActors(kind, "", func(string, []byte, error) error {
 			found = true
 			return rows.ErrStop
 		})

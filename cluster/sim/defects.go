@@ -193,7 +193,7 @@ var defects = []Defect{
 	{"split-undrained", "a log has no effects on partitions that were split off", NeedsSplits},
 	{"stale-read", "a query sees every command that was acknowledged before it", NeedsCommands},
 	{"subscriber-skipped", "each subscriber gets each message once, in the topic's order", NeedsRelations},
-	{"summary-misses-writes", "a summary has the values that were written during its build", NeedsIndexes},
+	{"summary-misses-writes", "the cached entries of an index follow its changes", NeedsIndexes},
 	{"task-attempts-forgotten", "a task's failures count across failovers", NeedsTasks},
 	{"task-canceled-delivered", "nothing of a canceled task takes effect", NeedsTasks},
 	{"task-handover-ignored", "a planned transfer starts no task again", NeedsTasks},

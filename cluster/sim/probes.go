@@ -24,6 +24,8 @@ func Points() []string { return slices.Clone(faultPoints) }
 
 var probes = []Probe{
 	{"a busy actor returned its turns", false},
+	{"a cached range of a list was evicted", false},
+	{"a cached range of a list was loaded", false},
 	{"a call was relayed to a master that its node cannot reach", false},
 	{"a clock jumped ahead on a replica that serves stale reads", false},
 	{"a compensation of a run was retried", false},

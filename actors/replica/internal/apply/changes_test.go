@@ -276,7 +276,7 @@ func TestEffectsOnARemovedPartitionAreSkipped(t *testing.T) {
 	f.check("prepared turns, operations", "[],[0]", prepared, f.flush())
 }
 
-func TestScansOfActorsStayWithinTheirPrefix(t *testing.T) {
+func TestScansOfActorsStayWithinTheirRange(t *testing.T) {
 	f := newFixture(t)
 	for _, key := range []string{"a1", "b1", "b2", "b3", "c1"} {
 		f.commit(&turn{Key: key, State: whole("a")})
@@ -287,15 +287,18 @@ func TestScansOfActorsStayWithinTheirPrefix(t *testing.T) {
 		keys = append(keys, key)
 		return nil
 	}
-	for after, want := range map[string]string{"": "b1b2b3b3b2b1", "a": "b1b2b3", "b2": "b3b1", "d": "b3b2b1"} {
+	for bounds, want := range map[[2]string]string{{"b", "c"}: "b1b2b3b3b2b1", {"b2", "b3"}: "b2b2", {"c", "b"}: ""} {
 		keys = nil
-		ask := &messages.ListActors{Kind: "k", Prefix: "b", After: after}
-		err := errors.Join(f.pt.ScanActors(ask, visit), f.pt.ScanActorsBack(ask, visit))
-		f.check("forward and backward after "+after, want+",<nil>", strings.Join(keys, ""), err)
+		from, to := []byte(bounds[0]), []byte(bounds[1])
+		err := errors.Join(f.pt.ScanActorRange("k", from, to, false, visit), f.pt.ScanActorRange("k", from, to, true, visit))
+		f.check("forward and backward from "+bounds[0], want+",<nil>", strings.Join(keys, ""), err)
 	}
+	keys = nil
+	err := f.pt.ScanActors("k", "b2", visit)
+	f.check("after b2", "b3c1,<nil>", strings.Join(keys, ""), err)
 	f.check("content", "the actor k/a1", must(f.pt.DescribeContent()))
 	f.disk.CorruptRange(rows.ActorKey(f.pt.Space, alice), rows.ActorKey(f.pt.Space, bob))
-	f.check("a damaged range fails", "true", rows.IsDamage(f.pt.ScanActors(&messages.ListActors{Kind: "k"}, visit)))
+	f.check("a damaged range fails", "true", rows.IsDamage(f.pt.ScanActors("k", "", visit)))
 }
 
 func TestSessionsOfTransactionsNeverExpire(t *testing.T) {

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -166,38 +167,31 @@ func ReadActorRow(store rows.Store, key []byte, id actors.ActorID) (*messages.Ac
 // ActorVisitor gets the row of an actor. If the row is damaged, it gets that error instead of the value.
 type ActorVisitor func(key string, value []byte, damage error) error
 
-// scanActors scans the rows of actors whose keys have a prefix of skip bytes. A damaged range is an error.
-func scanActors(scan rows.ScanFunc, from, to []byte, back bool, skip int, visit ActorVisitor) error {
-	return rows.ScanAround(scan, from, to, back, func(key, value []byte) error {
-		return visit(string(key[skip:]), value, nil)
+// AfterAllKeys sorts after the key of every actor, because valid UTF-8 never has this byte.
+const AfterAllKeys = "\xff"
+
+// ScanActors visits the rows of a kind's actors after a key; with an empty key, all of them.
+func (pt *Partition) ScanActors(kind, after string, visit ActorVisitor) error {
+	return pt.ScanActorRange(kind, []byte(after+"\x00"), []byte(AfterAllKeys), false, visit)
+}
+
+// ScanActorRange visits the rows of the actors with from <= key < to. A damaged range is an error.
+func (pt *Partition) ScanActorRange(kind string, from, to []byte, descending bool, visit ActorVisitor) error {
+	if bytes.Compare(from, to) >= 0 {
+		return nil
+	}
+	base, scan := rows.ActorKey(pt.Space, actors.ActorID{Kind: kind, Key: ""}), pt.env.Cfg.Store.Scan
+	if descending {
+		scan = pt.env.Cfg.Store.ScanBack
+	}
+	return rows.ScanAround(scan, slices.Concat(base, from), slices.Concat(base, to), descending, func(key, value []byte) error {
+		return visit(string(key[len(base):]), value, nil)
 	}, func(d rows.Damage) error {
 		if !d.IsRow() {
 			return &rows.DamageError{Damage: d}
 		}
-		return visit(string(d.From[skip:]), nil, &rows.DamageError{Damage: d})
+		return visit(string(d.From[len(base):]), nil, &rows.DamageError{Damage: d})
 	})
-}
-
-// ScanActors visits the rows of the actors in a list.
-func (pt *Partition) ScanActors(ask *messages.ListActors, visit ActorVisitor) error {
-	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
-	from := append(slices.Clone(base), ask.GetPrefix()...)
-	to := rows.PrefixEnd(from)
-	if ask.GetAfter() >= ask.GetPrefix() && ask.GetAfter() != "" {
-		from = append(append(slices.Clone(base), ask.GetAfter()...), 0)
-	}
-	return scanActors(pt.env.Cfg.Store.Scan, from, to, false, len(base), visit)
-}
-
-// ScanActorsBack is ScanActors in descending order.
-func (pt *Partition) ScanActorsBack(ask *messages.ListActors, visit ActorVisitor) error {
-	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
-	from := append(slices.Clone(base), ask.GetPrefix()...)
-	to := rows.PrefixEnd(from)
-	if after := append(slices.Clone(base), ask.GetAfter()...); ask.GetAfter() != "" && string(after) < string(to) {
-		to = after
-	}
-	return scanActors(pt.env.Cfg.Store.ScanBack, from, to, true, len(base), visit)
 }
 
 // DescribeContent names one row of the partition, for an error message. It returns an empty string if the

@@ -99,7 +99,7 @@ func (as *activations) topicsWithMessages(pt *apply.Partition) ([]string, error)
 			names[name] = true
 		}
 	}
-	err := pt.ScanActors(&messages.ListActors{Kind: protocol.TopicKind}, func(key string, value []byte, damage error) error {
+	err := pt.ScanActors(protocol.TopicKind, "", func(key string, value []byte, damage error) error {
 		row := &messages.ActorRow{}
 		if damage != nil || proto.Unmarshal(value, row) != nil {
 			names[key] = true

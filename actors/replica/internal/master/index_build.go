@@ -91,7 +91,7 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 // scan visits the stored actors after a key, and reports whether the budget covered all. It ends at a damaged
 // actor, so a build waits until the actor is repaired or deleted.
 func (ix *indexes) scan(kind, after string, left *shared.Budget, visit func(key string, value []byte) error) (complete bool) {
-	err := ix.pt.ScanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte, damage error) error {
+	err := ix.pt.ScanActors(kind, after, func(key string, value []byte, damage error) error {
 		if left.Spent() || damage != nil {
 			return rows.ErrStop
 		}

@@ -42,7 +42,7 @@ func (as *activations) setWeight(a *activation, bytes int) {
 // its equal part of them. Each loop can passivate only its own actors.
 func (as *activations) exceeds(limit int) bool {
 	total := as.env.Active.Load()
-	return total+as.env.Summaries.Load() > limit && as.host.activeBytes*max(len(as.env.Cfg.GroupLoops), 1) >= total
+	return total+as.env.CachedLists.Load() > limit && as.host.activeBytes*max(len(as.env.Cfg.GroupLoops), 1) >= total
 }
 
 // shrink passivates the loop's least recently used idle actors, of any group, while the active ones take

@@ -66,7 +66,7 @@ const catalogKey = "catalog"
 
 // subscriptionKeys returns the keys of the subscription actors in a partition's rows.
 func subscriptionKeys(pt *apply.Partition) (keys []string, err error) {
-	err = pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte, _ error) error {
+	err = pt.ScanActors(actors.SubscriptionKind, "", func(key string, _ []byte, _ error) error {
 		keys = append(keys, key)
 		return nil
 	})

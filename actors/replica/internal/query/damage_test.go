@@ -1,7 +1,6 @@
 package query
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -222,56 +221,6 @@ func TestStaleQueryOfADamagedActorIsRetried(t *testing.T) {
 		if reply := ask("0z"); reply != nil || tb.readers.pool.Len() != 1 {
 			t.Errorf("%s: another actor got %v and %d readers, want a reader", name, reply, tb.readers.pool.Len())
 		}
-	}
-}
-
-// A filter that ended at the damage would lack the later values, and lookups would skip their partition.
-func TestDamagePausesTheBuildOfASummary(t *testing.T) {
-	for name, c := range map[string]struct {
-		row  func(tb *damageTable) []byte
-		want string
-	}{
-		"entry of another value": {func(tb *damageTable) []byte { return tb.indexEntryOf("1b") }, "0a 0b 0c 1a"},
-		"index row":              {func(tb *damageTable) []byte { return tb.indexRowOf("1b") }, retryAfterRepair},
-	} {
-		t.Run(name, func(t *testing.T) {
-			tb := newDamageTable(t)
-			tb.set("1b", &[3]int{1, 2, 0}) // its entry precedes those of rareValue
-			tb.flush()
-			row := c.row(tb)
-			good, _, _ := tb.store.Get(row)
-			good = slices.Clone(good)
-			tb.damage(row)
-			tb.want("a lookup", find(inGroup), c.want)
-			s := tb.summaries.all[0]
-			wantMissing := func(when string, want int) {
-				t.Helper()
-				tb.want(when, find(inGroup), "0a 0b 0c 1a")
-				if s.missing != want {
-					t.Errorf("%s: %d partitions lack a filter, want %d", when, s.missing, want)
-				}
-			}
-			tb.put(row, good)
-			wantMissing("during the pause", groupSize-1)
-
-			tb.env.Tick += summaryPauseTicks
-			wantMissing("after the pause", 0)
-		})
-	}
-}
-
-// The damaged partition must not keep the later ones from getting their filters.
-func TestSummaryIsBuiltAroundLostRows(t *testing.T) {
-	tb := newDamageTable(t)
-	tb.set("1b", &[3]int{1, 2, 0})
-	tb.flush()
-	tb.lose(tb.indexEntryOf("1b"))
-	for range 2 {
-		tb.want("a lookup", find(inGroup), "0a 0b 0c 1a")
-		tb.env.Tick += summaryPauseTicks
-	}
-	if missing := tb.summaries.all[0].missing; missing != 1 {
-		t.Errorf("%d partitions lack a filter, want only the damaged one", missing)
 	}
 }
 

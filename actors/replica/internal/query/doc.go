@@ -10,7 +10,7 @@
 //   - A watch gets each event once, in order, whichever replicas answer it. If events have expired,
 //     it learns of the gap.
 //   - One question reads at most Limits.ScanRows and ScanBytes, because it runs on the loop. An
-//     incomplete answer says where to continue. A lookup may read a quarter more, to build a summary.
+//     incomplete answer says where to continue. A list or lookup may read as much again, to fill the cache of lists.
 //   - A merged answer shows all its partitions at one entry.
 //
 // # Assumptions

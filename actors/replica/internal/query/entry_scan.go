@@ -26,9 +26,9 @@ type entryScan struct {
 	started    bool
 }
 
-func newEntryScan(pt *apply.Partition, kind string, matching *index.Selection, descending bool, budget *shared.Budget) *entryScan {
+func newEntryScan(pt *apply.Partition, kind string, branches []index.Branch, descending bool, budget *shared.Budget) *entryScan {
 	var from, to []byte
-	for _, b := range matching.Branches {
+	for _, b := range branches {
 		for _, r := range b.Ranges {
 			if from == nil || bytes.Compare(r.From, from) < 0 {
 				from = r.From
@@ -39,29 +39,32 @@ func newEntryScan(pt *apply.Partition, kind string, matching *index.Selection, d
 		}
 	}
 	span := pt.IndexSpan(rows.IndexEntryKey(kind, from), rows.IndexEntryKey(kind, to))
-	return &entryScan{pt: pt, kind: kind, branches: matching.Branches, descending: descending, span: span, budget: budget}
+	return &entryScan{pt: pt, kind: kind, branches: branches, descending: descending, span: span, budget: budget}
 }
 
-// count counts entries as far as the budget reaches. If there are more entries, next is the last counted entry.
-func (s *entryScan) count() (n uint64, next []byte, err error) {
+// count counts entries as far as the budget reaches. If there are more entries, the portion's next is the last counted one.
+func (s *entryScan) count() (*portion, error) {
+	p := &portion{}
 	stopped, err := s.each(&s.branches[0], func(entry []byte, size int) bool {
-		if n > 0 && s.budget.Spent() {
+		if p.count > 0 && s.budget.Spent() {
 			return false
 		}
 		s.budget.Spend(size)
-		n++
-		next = append(next[:0], entry...)
+		p.count++
+		p.next = append(p.next[:0], entry...)
 		return true
 	})
 	if !stopped {
-		next = nil
+		p.next = nil
 	}
-	return n, next, err
+	return p, err
 }
 
-// first merges the branches, and returns up to limit hits in order. If there are more, next is the position of
+// first merges the branches, and returns up to limit hits in order. If there are more, the portion's next is the position of
 // the last hit. Each branch yields a hit even without budget, so a lookup always advances.
-func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
+func (s *entryScan) first(limit int) (*portion, error) {
+	var hits []hit
+	var next []byte
 	beyond := func(position []byte) bool { return next != nil && s.compare(position, next) > 0 }
 	for i := range s.branches {
 		b, taken, share := &s.branches[i], 0, min(limit, s.budget.Rows/(len(s.branches)-i))
@@ -75,12 +78,12 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 				return false
 			}
 			s.budget.Spend(size)
-			hits = append(hits, hit{pt: s.pt, key: index.Key(entry), position: position, size: size})
+			hits = append(hits, hit{pt: s.pt, position: position, size: size})
 			taken++
 			return true
 		})
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if i == 0 || taken == 0 {
 			continue // the hits are still in order, so there is nothing to merge
@@ -91,7 +94,7 @@ func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 			hits, next = hits[:limit], hits[limit-1].position
 		}
 	}
-	return hits, next, nil
+	return &portion{hits: hits, next: next}, nil
 }
 
 func (s *entryScan) compare(a, b []byte) int { return comparePositions(a, b, s.descending) }

@@ -178,7 +178,7 @@ func (b *feedBatch) copyRows() error {
 }
 
 func (b *feedBatch) scanStates(after string, visit func(*messages.Change) error) error {
-	return b.pt.ScanActors(&messages.ListActors{Kind: b.kind, After: after}, func(key string, value []byte, damage error) error {
+	return b.pt.ScanActors(b.kind, after, func(key string, value []byte, damage error) error {
 		if damage != nil {
 			return damage
 		}

@@ -13,23 +13,23 @@ import (
 // the master drops the index, and then the cache is dropped too.
 type IndexCache struct{ ready *messages.IndexRow }
 
-// declaredIndex returns the status of an index that this program declares.
-func (r *Reader) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (*messages.IndexStatus, error) {
+// declaredIndex returns the status of an index that this program declares. hasRow is false if no IndexRow states it.
+func (r *Reader) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (status *messages.IndexStatus, hasRow bool, err error) {
 	stored, err := r.indexRow(pt, kind, x.ID)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if stored != nil {
-		status := indexStatus(x.ID, stored)
+		status = indexStatus(x.ID, stored)
 		status.Name, status.Declared = x.Name, true
-		return status, nil
+		return status, true, nil
 	}
 	// A kind without actors has no IndexRows, and nothing to build.
 	first, err := ListActors(pt, &messages.ListActors{Kind: kind, Limit: 1}, r.env.Budget())
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
 	return &messages.IndexStatus{
 		Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !r.env.WritesIndex(x),
-	}, err
+	}, false, err
 }
 
 // indexRow returns the committed row of an index; nil: there is none.
@@ -63,7 +63,7 @@ func (r *Reader) listIndexes(pt *apply.Partition, kind string) (*messages.IndexL
 	list := &messages.IndexList{}
 	if b := r.env.Cfg.Behaviors[kind]; b != nil {
 		for _, x := range b.Indexes() {
-			status, err := r.declaredIndex(pt, kind, x)
+			status, _, err := r.declaredIndex(pt, kind, x)
 			if err != nil {
 				return nil, err
 			}

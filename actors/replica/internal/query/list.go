@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -23,68 +24,70 @@ const (
 	bucketsMax = 100
 )
 
-// counted stands for any stored actor in a count, which decodes no row.
-var counted = &messages.ListedActor{}
+// listMode is what a listing finds out about the actors.
+type listMode int
 
-// listing builds a list of actors, in the order of their keys, from the rows in the store
-// and the effects of waiting entries.
+const (
+	// listsActors decodes each row. The other modes don't, so a damaged row is no obstacle for them.
+	listsActors listMode = iota
+	listsKeys
+	listsCount
+)
+
+// listing lists the actors of one partition in the order of their keys, from the rows in the store and the effects of
+// waiting entries.
 type listing struct {
 	pt           *apply.Partition
-	ask          *messages.ListActors
+	kind         string
+	keys         index.Range
 	descending   bool
 	hidesWorkers bool
+	mode         listMode
 	limit        int
 	budget       *shared.Budget
-	list         *messages.ActorList
-	// over maps the keys of the actors that unwritten entries change to their list entries, or to nil if they
-	// are deleted. keys are the keys in over that are not listed yet, in order.
-	over map[string]*messages.ListedActor
-	keys []string
+
+	found portion
+	// passed is the last key that was read.
+	passed []byte
+	// changed has the newest unwritten turn of each actor. waiting are its keys that are not listed yet, in order.
+	changed map[string]*messages.Turn
+	waiting []string
 }
+
+// keyRange returns the keys that a list selects.
+func keyRange(ask *messages.ListActors, descending bool) index.Range {
+	from, to := max(ask.GetPrefix(), ask.GetFirst()), ask.GetPrefix()+apply.AfterAllKeys
+	if last := ask.GetLast(); last != "" {
+		to = min(to, last+"\x00")
+	}
+	switch after := ask.GetAfter(); {
+	case after == "":
+	case descending:
+		to = min(to, after)
+	default:
+		from = max(from, after+"\x00")
+	}
+	return index.Range{From: []byte(from), To: []byte(to)}
+}
+
+// hasWorkers reports whether a kind has the workers of maps among its actors. b may be nil.
+func hasWorkers(b *actors.Behavior) bool { return b != nil && b.Hints().Workflow != nil }
 
 // ListActors lists or counts the actors of a kind.
 func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Budget) (*messages.ActorList, error) {
-	return (&listing{pt: pt, ask: ask, limit: pageSize(ask.GetLimit()), budget: budget}).build()
-}
-
-func (l *listing) build() (*messages.ActorList, error) {
-	pt, ask := l.pt, l.ask
-	l.list, l.over = &messages.ActorList{}, map[string]*messages.ListedActor{}
-	for _, t := range pt.WaitingStates() {
-		if l.wants(t) {
-			l.over[t.GetKey()] = listed(t)
-		}
+	l := listing{pt: pt, kind: ask.GetKind(), keys: keyRange(ask, false), limit: pageSize(ask.GetLimit()), budget: budget}
+	if ask.GetCount() {
+		l.mode = listsCount
 	}
-	l.keys = slices.Sorted(maps.Keys(l.over))
-	scan := pt.ScanActors
-	if l.descending {
-		scan = pt.ScanActorsBack
-		slices.Reverse(l.keys)
-	}
-	err := scan(ask, l.stored)
-	if err == nil {
-		err = l.addRemaining()
-	}
-	if err != nil && !errors.Is(err, rows.ErrStop) {
-		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", pt.Number, ask.GetKind(), err)
-	}
-	if !l.list.GetMore() {
-		l.list.NextAfter = ""
-	}
-	return l.list, nil
-}
-
-// portion is build for a merge.
-func (l *listing) portion() (*portion, error) {
-	list, err := l.build()
+	found, err := l.read()
 	if err != nil {
 		return nil, err
 	}
-	p := &portion{hits: make([]hit, len(list.GetActors())), count: list.GetCount(), next: []byte(list.GetNextAfter())}
-	for i, a := range list.GetActors() {
-		p.hits[i] = hit{pt: l.pt, key: a.GetKey(), position: []byte(a.GetKey()), listed: a}
+	list := &messages.ActorList{Count: found.count, More: len(found.next) > 0, NextAfter: string(found.next)}
+	for _, h := range found.hits {
+		list.Actors = append(list.Actors, h.listed)
 	}
-	return p, nil
+	return list, nil
 }
 
 // pageSize applies the default and the maximum to the limit of a question.
@@ -95,78 +98,96 @@ func pageSize(limit uint32) int {
 	return int(min(limit, ListMax))
 }
 
-func (l *listing) wants(t *messages.Turn) bool {
-	after := l.ask.GetAfter()
-	return t.GetKind() == l.ask.GetKind() && (after == "" || l.precedes(after, t.GetKey())) &&
-		strings.HasPrefix(t.GetKey(), l.ask.GetPrefix())
+func (l *listing) read() (*portion, error) {
+	for _, t := range l.pt.WaitingStates() {
+		if t.GetKind() == l.kind && t.GetKey() >= string(l.keys.From) && t.GetKey() < string(l.keys.To) {
+			if l.changed == nil {
+				l.changed = map[string]*messages.Turn{}
+			}
+			l.changed[t.GetKey()] = t
+		}
+	}
+	l.waiting = slices.Sorted(maps.Keys(l.changed))
+	if l.descending {
+		slices.Reverse(l.waiting)
+	}
+	err := l.pt.ScanActorRange(l.kind, l.keys.From, l.keys.To, l.descending, l.stored)
+	for err == nil && len(l.waiting) > 0 {
+		err = l.addWaiting()
+	}
+	switch {
+	case errors.Is(err, rows.ErrStop):
+		l.found.next = l.passed
+	case err != nil:
+		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", l.pt.Number, l.kind, err)
+	}
+	return &l.found, nil
 }
-
-// precedes reports whether a key is listed before another.
-func (l *listing) precedes(a, b string) bool { return a != b && (a < b) != l.descending }
 
 // stored handles the next row of the store.
 func (l *listing) stored(key string, value []byte, damage error) error {
-	for len(l.keys) > 0 && l.precedes(l.keys[0], key) {
+	for len(l.waiting) > 0 && l.waiting[0] != key && (l.waiting[0] < key) != l.descending {
 		if err := l.addWaiting(); err != nil {
 			return err
 		}
 	}
-	if len(l.keys) > 0 && l.keys[0] == key {
+	if len(l.waiting) > 0 && l.waiting[0] == key {
 		return l.addWaiting() // newer than the row
 	}
-	if l.ask.GetCount() {
-		return l.add(key, counted, len(value))
+	if err := l.pass(key, len(value)); err != nil {
+		return err
+	}
+	if l.mode != listsActors {
+		l.add(key, nil)
+		return nil
 	}
 	if damage != nil && !l.pt.Unrepaired(damage) {
 		return damage // it is being repaired; otherwise the list has its key without a version
 	}
 	a, err := rows.ActorSummary(key, value)
 	if err != nil {
-		return fmt.Errorf("the row of %s/%s cannot be read: %w; the store is damaged", l.ask.GetKind(), key, err)
+		return fmt.Errorf("the row of %s/%s cannot be read: %w; the store is damaged", l.kind, key, err)
 	}
-	return l.add(key, a, len(value))
+	l.add(key, a)
+	return nil
 }
 
 // addWaiting handles the first of the actors that are not in the store yet.
 func (l *listing) addWaiting() error {
-	key := l.keys[0]
-	l.keys = l.keys[1:]
-	return l.add(key, l.over[key], 0)
-}
-
-func (l *listing) addRemaining() error {
-	for len(l.keys) > 0 {
-		if err := l.addWaiting(); err != nil {
-			return err
-		}
+	key := l.waiting[0]
+	l.waiting = l.waiting[1:]
+	if err := l.pass(key, 0); err != nil {
+		return err
+	}
+	if t := l.changed[key]; !t.GetState().GetDeleted() {
+		l.add(key, listed(t))
 	}
 	return nil
 }
 
-// add adds the actor at a key, nil if it was deleted, or ends a full list.
-func (l *listing) add(key string, a *messages.ListedActor, size int) error {
-	if l.budget.Spent() || (!l.ask.GetCount() && len(l.list.GetActors()) >= l.limit) {
-		l.list.More = true
+// pass moves on to a key, or ends a full list. A list always passes one key, so that its caller can continue.
+func (l *listing) pass(key string, size int) error {
+	if l.passed != nil && (l.budget.Spent() || len(l.found.hits) >= l.limit) {
 		return rows.ErrStop
 	}
 	l.budget.Spend(size)
-	l.list.NextAfter = key
-	switch {
-	case a == nil, l.hidesWorkers && protocol.HidesMapWorker(l.ask.GetPrefix(), key):
-	case l.ask.GetCount():
-		l.list.Count++
-	default:
-		l.list.Actors = append(l.list.Actors, a)
-	}
+	l.passed = append(l.passed[:0], key...)
 	return nil
 }
 
-// listed is an actor's entry in a list after a turn; nil if it was deleted.
+func (l *listing) add(key string, a *messages.ListedActor) {
+	switch {
+	case l.hidesWorkers && protocol.IsMapWorker(key):
+	case l.mode == listsCount:
+		l.found.count++
+	default:
+		l.found.hits = append(l.found.hits, hit{pt: l.pt, position: []byte(key), size: len(key), listed: a})
+	}
+}
+
+// listed is an actor's entry in a list after a turn that leaves it with a state.
 func listed(t *messages.Turn) *messages.ListedActor {
 	change := t.GetState()
-	if change.GetDeleted() {
-		return nil
-	}
 	size := uint64(len(change.GetWhole()))
 	if d := change.GetDelta(); d != nil {
 		size = d.GetPrefix() + d.GetSuffix() + uint64(len(d.GetMiddle()))

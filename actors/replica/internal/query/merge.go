@@ -11,12 +11,11 @@ import (
 
 // hit is an actor that a list or lookup has found.
 type hit struct {
-	pt  *apply.Partition
-	key string
-	// position is its place in the index; in a list, its key.
+	pt *apply.Partition
+	// position is its place in the index, which ends with its key; in a list, only its key. size is that of its entry or key.
 	position []byte
-	// size is that of its index entry. A list sets listed instead.
-	size   int
+	size     int
+	// listed is set if the scan has read the actor's row.
 	listed *messages.ListedActor
 }
 
@@ -57,38 +56,38 @@ func coverage(state *apply.State, covered int) *messages.MergedPartitions {
 	return &messages.MergedPartitions{Others: uint32(covered - 1), GroupEnd: state.Partitions()[state.Count()-1].Number}
 }
 
-// run returns one portion for the first covered partitions of a span. It reads only the candidates: the others
-// have no match. The first partition must be readable, and the budget unspent.
-func (m *merge) run(span, candidates []*apply.Partition) (all portion, covered int, err error) {
-	covered = len(span)
+// run returns one portion for the first covered partitions of a span. The first partition must be readable, and the budget unspent.
+func (m *merge) run(span []*apply.Partition) (all portion, covered int, err error) {
 	// Keys are hashed, so few partitions have more than this share of a page.
-	share := min(m.limit, 2*m.limit/max(len(candidates), 1)+2)
-	for _, pt := range candidates {
-		before := int(pt.Offset - span[0].Offset)
+	covered, err = m.readEach(span, min(m.limit, 2*m.limit/len(span)+2))
+	if err == nil {
+		err = m.deepen()
+	}
+	if err != nil {
+		return portion{}, 0, err
+	}
+	return m.combine(), covered, nil
+}
+
+// readEach reads a share of the first covered partitions of a span.
+func (m *merge) readEach(span []*apply.Partition, share int) (covered int, err error) {
+	for _, pt := range span {
 		if m.budget.Spent() {
-			covered = before
 			break
 		}
 		p, err := m.read(pt, share)
 		if err != nil {
-			return portion{}, 0, err
+			return 0, err
 		}
 		// A partition that exhausts the budget gets its own question: a count can't be cut at another partition's position.
 		exhausted := p != nil && len(p.next) > 0 && m.budget.Spent()
-		if p == nil || (exhausted && before > 0) {
-			covered = before
+		if p == nil || (exhausted && len(m.sources) > 0) {
 			break
 		}
 		m.budget.Rows -= seekRows
-		if exhausted {
-			return *p, 1, nil
-		}
 		m.sources = append(m.sources, source{p, pt, share})
 	}
-	if err := m.deepen(); err != nil {
-		return portion{}, 0, err
-	}
-	return m.combine(), covered, nil
+	return len(m.sources), nil
 }
 
 // deepen reads more of the partitions whose share was too small, as far as the budget reaches.

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
@@ -24,7 +23,7 @@ const groupSize = 8
 // newGroup returns a table whose actors are in several partitions. The last one stays empty, and has no IndexRow.
 func newGroup(t *testing.T, seed uint64, limits shared.Limits) *table {
 	tb := newTable(t, seed, limits)
-	tb.summaries.log = loadedLog{}
+	tb.lists.log = loadedLog{}
 	tb.state.Reset(&messages.AppliedRow{Index: 20, Term: 1, Others: make([][]byte, groupSize-1)})
 	tb.others = groupSize - 2
 	ready, _ := proto.Marshal(&messages.IndexRow{Kind: "k", Fields: tb.x.Fields, Ready: true})
@@ -38,7 +37,11 @@ func newGroup(t *testing.T, seed uint64, limits shared.Limits) *table {
 func (tb *table) merged(q actors.ListQuery, offset, others uint32, after []byte) *messages.FoundActors {
 	tb.t.Helper()
 	q.Kind = "k"
-	page, _ := q.Question()
+	page, err := q.Question()
+	if err != nil {
+		tb.t.Fatal(err)
+	}
+	page.PositionsOnly, page.StateBytes = tb.positionsOnly, 1000
 	merge := &messages.MergePartitions{Others: others, Limit: uint32(q.Limit)}
 	found, list := &messages.FoundActors{}, &messages.ActorList{}
 	var answer proto.Message = found
@@ -53,8 +56,13 @@ func (tb *table) merged(q actors.ListQuery, offset, others uint32, after []byte)
 	if reply.GetCode() != actors.CodeOK || proto.Unmarshal(reply.GetPayload(), answer) != nil {
 		tb.t.Fatalf("%v: %v", page, reply)
 	}
-	if q.Where == "" {
-		found = &messages.FoundActors{Count: list.GetCount(), Next: []byte(list.GetNextAfter()), Merged: list.GetMerged()}
+	if !q.UsesIndex() {
+		found = &messages.FoundActors{
+			Count: list.GetCount(), Next: []byte(list.GetNextAfter()), Merged: list.GetMerged(), Positions: list.GetPositions(),
+		}
+	}
+	for _, position := range found.GetPositions() {
+		found.Actors = append(found.Actors, &messages.FoundActor{Position: position, Actor: &messages.ListedActor{Key: index.Key(position)}})
 	}
 	for _, a := range list.GetActors() {
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
@@ -65,6 +73,9 @@ func (tb *table) merged(q actors.ListQuery, offset, others uint32, after []byte)
 // gather adds all matches of some partitions after a position.
 func (tb *table) gather(all *messages.FoundActors, q actors.ListQuery, offset, others uint32, after []byte) {
 	found := tb.merged(q, offset, others, after)
+	if len(found.GetActors()) > q.Limit {
+		tb.t.Fatalf("%+v: an answer has %d actors", q, len(found.GetActors()))
+	}
 	all.Count += found.GetCount()
 	all.Actors = append(all.Actors, found.GetActors()...)
 	covered := found.GetMerged().GetOthers()
@@ -76,89 +87,83 @@ func (tb *table) gather(all *messages.FoundActors, q actors.ListQuery, offset, o
 	}
 }
 
-func TestMergedAnswersMatchTheModel(t *testing.T) {
-	for seed := range uint64(12) {
-		tb := newGroup(t, seed, shared.Limits{ScanRows: 4 << (seed % 8)})
-		for range 200 {
-			values := &[3]int{tb.rng.IntN(5), tb.rng.IntN(5), tb.rng.IntN(5)}
-			if tb.rng.IntN(8) == 0 {
-				values = nil
-			}
-			tb.set(fmt.Sprint(tb.rng.IntN(80)), values)
-			if tb.rng.IntN(5) == 0 {
-				tb.step()
-			}
-			q := actors.ListQuery{Limit: 1 + tb.rng.IntN(20), Descending: tb.rng.IntN(2) == 0, CountOnly: tb.rng.IntN(4) == 0}
-			want := slices.Sorted(maps.Keys(tb.records))
-			if tb.rng.IntN(5) > 0 {
-				filter := tb.drawFilter()
-				q.Where = strings.Join(filter.conditions, " and ")
-				want = tb.want(filter)
-			}
-			all := &messages.FoundActors{}
-			tb.gather(all, q, 0, groupSize-1, nil)
-			slices.SortFunc(all.Actors, func(a, b *messages.FoundActor) int { return slices.Compare(a.GetPosition(), b.GetPosition()) })
-			right := slices.EqualFunc(all.Actors, want, func(f *messages.FoundActor, key string) bool { return f.Actor.Key == key })
-			if q.CountOnly {
-				right = all.GetCount() == uint64(len(want))
-			}
-			if !right {
-				t.Fatalf("seed %d, %+v: got %v, want %v", seed, q, all, want)
-			}
-		}
-		tb.Stop()
-		if left := tb.env.Summaries.Load(); left != 0 {
-			t.Errorf("seed %d: %d bytes are still counted", seed, left)
-		}
+// drawQuery returns a query of any form, and the keys that it selects, in ascending order.
+func (tb *table) drawQuery() (q actors.ListQuery, want []string) {
+	q = actors.ListQuery{Limit: 1 + tb.rng.IntN(30), Descending: tb.rng.IntN(2) == 0, CountOnly: tb.rng.IntN(4) == 0}
+	q.States = !q.CountOnly && tb.rng.IntN(2) == 0
+	switch tb.rng.IntN(6) {
+	case 0:
+		q.OrderBy = "message, term"
+		return q, tb.want(modelFilter{})
+	case 1, 2:
+		q.Prefix = []string{"", "", "1", "23"}[tb.rng.IntN(4)]
+		q.First = []string{"", "", "15", "3"}[tb.rng.IntN(4)]
+		q.Last = []string{"", "", "3", "55"}[tb.rng.IntN(4)]
+		return q, slices.DeleteFunc(slices.Sorted(maps.Keys(tb.records)), func(key string) bool {
+			return !strings.HasPrefix(key, q.Prefix) || key < q.First || (q.Last != "" && key > q.Last)
+		})
+	}
+	filter := tb.drawFilter()
+	q.Where = strings.Join(filter.conditions, " and ")
+	return q, tb.want(filter)
+}
+
+// checkMerged compares all answers to a random query with the model.
+func (tb *table) checkMerged() {
+	tb.t.Helper()
+	q, want := tb.drawQuery()
+	tb.positionsOnly = !q.States && tb.rng.IntN(3) == 0
+	all := &messages.FoundActors{}
+	tb.gather(all, q, 0, groupSize-1, nil)
+	slices.SortFunc(all.Actors, func(a, b *messages.FoundActor) int { return slices.Compare(a.GetPosition(), b.GetPosition()) })
+	right := slices.EqualFunc(all.Actors, want, func(f *messages.FoundActor, key string) bool {
+		a, row := f.GetActor(), tb.records[key].row
+		hasState := !q.States || string(a.GetState()) == string(row.GetState())
+		return a.GetKey() == key && hasState && (tb.positionsOnly || a.GetVersion() == row.GetVersion())
+	})
+	if q.CountOnly {
+		right = all.GetCount() == uint64(len(want))
+	}
+	if !right {
+		tb.t.Fatalf("%+v: got %v, want %v", q, all, want)
 	}
 }
 
-// countedScans counts the scans of a store.
-type countedScans struct {
-	rows.Store
-	count int
-}
-
-func (s *countedScans) Scan(from, to []byte, visit func(key, value []byte) error) error {
-	s.count++
-	return s.Store.Scan(from, to, visit)
+// Small budgets end answers and loads anywhere, and little memory evicts ranges between the questions.
+func TestMergedAnswersMatchTheModel(t *testing.T) {
+	for seed := range uint64(24) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			limits := shared.Limits{ScanRows: 4 << (seed % 8), ActivationBytes: []int{0, 3000, 12_000}[seed%3]}
+			if seed%5 == 0 {
+				limits.AnswerBytes = 200
+			}
+			tb := newGroup(t, seed, limits)
+			for range 200 {
+				values := &[3]int{tb.rng.IntN(5), tb.rng.IntN(5), tb.rng.IntN(5)}
+				if tb.rng.IntN(8) == 0 {
+					values = nil
+				}
+				tb.set(fmt.Sprint(tb.rng.IntN(80)), values)
+				if tb.rng.IntN(5) == 0 {
+					tb.step()
+				}
+				if tb.rng.IntN(40) == 0 {
+					tb.lists.dropAll()
+				}
+				tb.checkMerged()
+				if used := tb.env.CachedLists.Load(); used > tb.lists.memoryLimit() {
+					t.Fatalf("the cache has %d bytes", used)
+				}
+			}
+			tb.Stop()
+			if left := tb.env.CachedLists.Load(); left != 0 {
+				t.Errorf("%d bytes are still counted", left)
+			}
+		})
+	}
 }
 
 var rareValue = actors.ListQuery{Where: "message = a and term = 3"}
-
-func TestLookupReadsOnlyPartitionsWithItsValue(t *testing.T) {
-	tb := newGroup(t, 1, shared.Limits{})
-	for i := range 400 { // filters fill up meanwhile
-		tb.set(fmt.Sprint(i), &[3]int{1, i, 0})
-		tb.merged(rareValue, 0, groupSize, nil)
-	}
-	store := &countedScans{Store: tb.store}
-	tb.env.Cfg.Store = store
-	if found := tb.merged(rareValue, 0, groupSize, nil); len(found.GetActors()) != 1 || store.count != 1 {
-		t.Errorf("%d scans found %v", store.count, found)
-	}
-}
-
-func TestSummariesAreDropped(t *testing.T) {
-	for name, event := range map[string]func(*table){
-		"snapshot":     (*table).RowsReplaced,
-		"restore":      (*table).RowsRestored,
-		"split":        (*table).Shrunk,
-		"slave":        func(tb *table) { tb.SetMaster(nil) },
-		"unused":       func(tb *table) { tb.env.Tick += summaryTicks + 1 },
-		"short memory": func(tb *table) { tb.env.Cfg.Limits.ActivationBytes = 1 },
-	} {
-		tb := newGroup(t, 1, shared.Limits{})
-		tb.merged(rareValue, 0, groupSize, nil)
-		tb.summaries.ticked()
-		before := tb.env.Summaries.Load()
-		event(tb)
-		tb.summaries.ticked()
-		if after := tb.env.Summaries.Load(); before == 0 || after != 0 {
-			t.Errorf("%s: %d bytes before, %d after", name, before, after)
-		}
-	}
-}
 
 func TestAnswerEndsBeforeAnIndexThatIsNotReady(t *testing.T) {
 	tb := newGroup(t, 1, shared.Limits{})
@@ -174,14 +179,4 @@ func TestAnswerEndsBeforeAnIndexThatIsNotReady(t *testing.T) {
 	wantOthers(groupSize - 2)
 	tb.commitIndexed([]*messages.IndexChange{{Operation: apply.IndexDelete, Key: rows.IndexKey("k", tb.x.ID), Offset: tb.offsetOf("1")}})
 	wantOthers(tb.offsetOf("1") - 1)
-}
-
-func TestLeadingValuesFollowTheEncodingOfEntries(t *testing.T) {
-	for kind := protoreflect.DoubleKind; kind <= protoreflect.Sint64Kind; kind++ {
-		fields := []*messages.IndexField{{Path: []int32{1}, Type: int32(kind)}, {Path: []int32{2}, Type: int32(kind), HasPresence: true}}
-		entry := index.Entry(1, fields, "key", []byte{10, 2, 0, 1})[index.IDBytes:]
-		if count, length := leadingValues(fields, entry); count != 2 || string(entry[length:]) != "\x00key" {
-			t.Errorf("%v: %d values in %d bytes of %q", kind, count, length, entry)
-		}
-	}
 }

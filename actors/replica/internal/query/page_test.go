@@ -41,6 +41,8 @@ type table struct {
 	records map[string]record
 	// others is the number of further partitions with actors.
 	others uint32
+	// positionsOnly is an option of the questions that merged asks.
+	positionsOnly bool
 }
 
 func (tb *table) offsetOf(key string) uint32 { return uint32(key[0]-'0') % (tb.others + 1) }
@@ -49,7 +51,7 @@ func newTable(t *testing.T, seed uint64, limits shared.Limits) *table {
 	b := actors.Define("k", actors.Version(2), actors.Index(indexedFields[0], indexedFields[1:]...),
 		actors.On(actors.NewCommand[*messages.Reply, *messages.Reply]("k", "Set"),
 			func(*actors.Tx[*messages.Reply], *messages.Reply) (*messages.Reply, error) { return nil, nil }))
-	tb := &table{newFixture(t, limits), rand.New(rand.NewPCG(seed, 0)), b.Indexes()[0], map[string]record{}, 0}
+	tb := &table{fixture: newFixture(t, limits), rng: rand.New(rand.NewPCG(seed, 0)), x: b.Indexes()[0], records: map[string]record{}}
 	tb.env.Cfg.Behaviors = map[string]*actors.Behavior{"k": b}
 	ready, _ := proto.Marshal(&messages.IndexRow{Kind: "k", Fields: tb.x.Fields, Ready: true})
 	tb.commitIndexed([]*messages.IndexChange{{Key: rows.IndexKey("k", tb.x.ID), Value: ready}})

@@ -102,7 +102,7 @@ func checkList(l *messages.ListActors) error {
 	if err := actors.ValidateKind(l.GetKind()); err != nil {
 		return err
 	}
-	if strings.Contains(l.GetPrefix(), "\x00") || strings.Contains(l.GetAfter(), "\x00") {
+	if strings.Contains(l.GetPrefix()+l.GetAfter()+l.GetFirst()+l.GetLast(), "\x00") {
 		return invalid("a prefix or key contains a zero byte, which actor keys cannot have")
 	}
 	return nil

@@ -49,8 +49,7 @@ type Reader struct {
 	feeds   feedReads
 	stale   staleReads
 	readers staleReaders
-
-	summaries summaries
+	lists   listCache
 }
 
 // New returns the Reader of a replica. run configures the activations that run its queries.
@@ -60,7 +59,7 @@ func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reade
 	r.feeds = feedReads{env: env, state: state}
 	r.stale = staleReads{env: env, log: log, age: stateAge{env: env, state: state, log: log}}
 	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now}
-	r.summaries = summaries{env: env, state: state, log: log, status: r.declaredIndex}
+	r.lists = listCache{env: env, state: state, log: log, status: r.declaredIndex}
 	return r
 }
 
@@ -70,7 +69,7 @@ func (r *Reader) SetMaster(m Master) {
 	if m == nil {
 		r.events.drop(false)
 		r.feeds.drop()
-		r.summaries.dropAll()
+		r.lists.dropAll()
 	}
 }
 
@@ -163,7 +162,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 
 // Applied is called after entries were applied.
 func (r *Reader) Applied() {
-	r.summaries.catchUp()
+	r.lists.catchUp()
 	r.readers.applied()
 	if len(r.stale.waiting) > 0 {
 		r.env.Wake()
@@ -176,20 +175,20 @@ func (r *Reader) RowsWritten() { r.feeds.answerReady() }
 
 // RowsReplaced is called after a snapshot has replaced all rows.
 func (r *Reader) RowsReplaced() {
-	r.summaries.dropAll()
+	r.lists.dropAll()
 	r.readers.dropAll()
 	r.events.applied()
 }
 
 // RowsRestored is called after a step of a restore, which changes actors without turns.
 func (r *Reader) RowsRestored() {
-	r.summaries.dropAll()
+	r.lists.dropAll()
 	r.readers.dropAll()
 }
 
 // Shrunk is called after a split. All watches start again, in the group that has their partition now.
 func (r *Reader) Shrunk() {
-	r.summaries.dropAll()
+	r.lists.dropAll()
 	r.events.drop(true)
 	r.feeds.drop()
 	r.readers.dropAll()
@@ -202,7 +201,7 @@ func (r *Reader) Tick() {
 	r.stale.ticked()
 	r.events.ticked()
 	r.feeds.ticked()
-	r.summaries.ticked()
+	r.lists.ticked()
 }
 
 // Watching reports whether a watch waits for events, or a feed for changes.
@@ -213,7 +212,7 @@ func (r *Reader) Reading() bool { return len(r.stale.waiting) > 0 || r.stale.age
 
 // Stop redirects all waiting requests.
 func (r *Reader) Stop() {
-	r.summaries.dropAll()
+	r.lists.dropAll()
 	r.readers.dropAll()
 	for _, rd := range r.stale.waiting {
 		r.stale.notMaster(rd)

@@ -48,8 +48,8 @@ type Totals struct {
 	// Active estimates the memory of the masters' activations. Released is the size of the states and timers of
 	// passivated actors that the store does not have yet.
 	Active, Released Total
-	// Summaries is the memory of the summaries of indexes. It is taken from the limit of the activations.
-	Summaries Total
+	// CachedLists is the memory of the replicas' ordered keys and index entries. It is taken from the limit of the activations.
+	CachedLists Total
 	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.
 	Sessions, Sends Total
 	// Senders is the part of Sends that counts waiting sends by sender. SendsOnCredit is the part that StreamsOnCredit streams have
