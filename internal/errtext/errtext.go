@@ -59,6 +59,10 @@ var (
 	UnknownQuestion = Phrase{"the question is empty"}
 	// UnknownOperator refuses "in" and != in a filter.
 	UnknownOperator = Phrase{`expected =, <, <=, >, >= or "starts with"`}
+	// EmptyFilter refuses a list that has an order but no filter.
+	EmptyFilter = Phrase{"the filter ends too early: expected a condition"}
+	// LargeFilter refuses a filter that exceeds the limits before 0.7.0.
+	LargeFilter = Phrase{"more than 100 values", "more than 100 ranges", "and the limit is 16384"}
 	// UnknownParameter refuses a URL parameter that the node does not know.
 	UnknownParameter = Phrase{"there is no parameter"}
 	// UnknownPath refuses the path of a live query.

@@ -5,23 +5,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // gathering collects one page from all partitions. An actor's position is its place in the index;
 // in a list without a filter, its key.
 type gathering struct {
-	question   pageQuestion
-	after      []byte
-	limit      int
-	partitions int
-	parts      []*part
-	// count is the sum of the answers so far, lag their largest lag, and answered the time of the newest one.
+	question pageQuestion
+	after    []byte
+	limit    int
+	// span is the partitions that may have actors of the list.
+	span  span
+	parts []*part
+	// count is the sum of the answers to the current question. lag is the largest lag of all answers, and answered the time of the
+	// newest one.
 	count    uint64
 	lag      uint32
 	answered time.Time
@@ -36,25 +43,90 @@ type part struct {
 	found *messages.FoundActors
 }
 
-func (g *gathering) run(ctx context.Context) (*Listing, error) {
-	found, err := g.collect(ctx)
-	// During a rolling upgrade, nodes may prefer different indexes. All may have one of them.
-	for ids := g.alternatives(); errors.Is(err, ErrIndexNotReady) && len(ids) > 0; ids = ids[1:] {
-		g.after = index.Prefix(ids[0])
-		found, err = g.collect(ctx)
+func newGathering(question pageQuestion, partitions uint32) *gathering {
+	g := &gathering{question: question, span: span{1, uint64(partitions)}}
+	if find := question.page.GetFind(); find != nil {
+		g.after = find.GetAfter()
+		g.limit = int(find.GetLimit())
+		return g
 	}
+	list := question.page.GetList()
+	g.after = []byte(list.GetAfter())
+	g.limit = int(list.GetLimit())
+	// All keys with a prefix that has a whole tag have that tag. The keys of subscriptions name their partitions in another way.
+	if prefix := list.GetPrefix(); ring.Tag(prefix) != prefix && list.GetKind() != actors.SubscriptionKind {
+		only := ring.Partition("", prefix, partitions)
+		g.span = span{only, only}
+	}
+	return g
+}
+
+func (g *gathering) run(ctx context.Context) (*Listing, error) {
+	found, err := g.collectFromAnyIndex(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return g.listing(found), nil
 }
 
+// skip moves the start of the page past some actors, and returns how many there were. It reads only their positions.
+func (g *gathering) skip(ctx context.Context, offset int) (skipped int, err error) {
+	if offset == 0 {
+		return 0, nil
+	}
+	page, limit := g.question.page, g.limit
+	defer func() { g.question.page, g.limit = page, limit }()
+	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
+	for skipped < offset {
+		g.limit = min(offset-skipped, protocol.PositionsMax)
+		found, err := g.collectFromAnyIndex(ctx)
+		if err != nil || len(found) == 0 {
+			return skipped, err
+		}
+		n := min(len(found), g.limit)
+		g.after = found[n-1].GetPosition()
+		skipped += n
+		if n < g.limit {
+			break
+		}
+	}
+	return skipped, nil
+}
+
+// countAll counts the actors of all pages, after the page was collected. It uses the page's index.
+func (g *gathering) countAll(ctx context.Context) (uint64, error) {
+	page := &messages.ReadPage{Selection: proto.CloneOf(g.question.page).GetSelection()}
+	if find := page.GetFind(); find != nil {
+		find.Count = true
+		g.after = index.Prefix(g.parts[0].found.GetIndex().GetId())
+	} else {
+		page.GetList().Count = true
+		g.after = nil
+	}
+	g.question.page = page
+	_, err := g.collect(ctx)
+	return g.count, err
+}
+
+// collectFromAnyIndex is collect for a rolling upgrade, during which nodes may prefer different indexes. All may have one of them.
+func (g *gathering) collectFromAnyIndex(ctx context.Context) ([]*messages.FoundActor, error) {
+	found, err := g.collect(ctx)
+	if !errors.Is(err, ErrIndexNotReady) {
+		return found, err
+	}
+	for ids := g.alternatives(); errors.Is(err, ErrIndexNotReady) && len(ids) > 0; ids = ids[1:] {
+		g.after = index.Prefix(ids[0])
+		found, err = g.collect(ctx)
+	}
+	return found, err
+}
+
 // collect returns at least the actors of the page, in order. Keys are hashed, so a group seldom has much
 // more than its share of the actors and their states. A group that may have more is asked again.
 func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error) {
 	g.parts, g.count = nil, 0
-	stateBytes := min(actors.PageBytesMax, 2*actors.PageBytesMax/g.partitions)
-	for _, s := range g.question.reader.groups.spans(uint64(g.partitions)) {
+	stateBytes := min(actors.PageBytesMax, 2*actors.PageBytesMax/g.span.size())
+	for _, s := range g.question.reader.groups.within(g.span) {
 		g.parts = append(g.parts, &part{portion: portion{span: s, after: g.after, each: g.share(1), stateBytes: stateBytes}})
 	}
 	for {
@@ -71,9 +143,12 @@ func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error)
 	}
 }
 
-// share returns how many actors to request from a number of partitions.
+// share returns how many actors to request from a number of partitions: their expected number, and two standard deviations.
+// Each further actor costs the read and the transfer of a state, and too few cost another question.
 func (g *gathering) share(partitions int) int {
-	return min(g.limit, 2*g.limit*partitions/g.partitions+4)
+	fraction := float64(partitions) / float64(g.span.size())
+	expected := float64(g.limit) * fraction
+	return min(g.limit, int(expected+2*math.Sqrt(expected*(1-fraction)))+2)
 }
 
 // alternatives returns the indexes that the partitions chose for a first page, if they differ.
@@ -105,7 +180,11 @@ func (g *gathering) widen(found []*messages.FoundActor) (open bool, err error) {
 			p.stateBytes = max(need, min(2*need, actors.PageBytesMax)) // they may grow meanwhile
 			p.found, open = nil, true
 		case len(next) > 0 && (last == nil || g.compare(next, last) < 0):
-			g.parts = append(g.parts, &part{portion: portion{span: p.span, after: next, each: g.limit, stateBytes: p.stateBytes}})
+			known, _ := slices.BinarySearchFunc(found, next, func(f *messages.FoundActor, next []byte) int {
+				return g.compare(f.GetPosition(), next)
+			})
+			rest := portion{span: p.span, after: next, each: g.limit - known, stateBytes: p.stateBytes}
+			g.parts = append(g.parts, &part{portion: rest})
 			p.found.Next, open = nil, true
 		}
 	}
@@ -134,10 +213,8 @@ func bug(partition uint64, what string) error {
 
 // merge returns the actors of all parts in order. It fails if their index is not ready.
 func (g *gathering) merge() ([]*messages.FoundActor, error) {
-	var found []*messages.FoundActor
 	statuses := make([]*messages.IndexStatus, len(g.parts))
 	for i, p := range g.parts {
-		found = append(found, p.found.GetActors()...)
 		statuses[i] = p.found.GetIndex()
 	}
 	if g.question.filters() {
@@ -145,8 +222,25 @@ func (g *gathering) merge() ([]*messages.FoundActor, error) {
 			return nil, g.notReady()
 		}
 	}
-	slices.SortFunc(found, func(a, b *messages.FoundActor) int { return g.compare(a.GetPosition(), b.GetPosition()) })
-	return found, nil
+	return g.mergeSorted(g.parts), nil
+}
+
+// mergeSorted merges the actors of some parts. An offset merges thousands, and a sort would not use their order.
+func (g *gathering) mergeSorted(parts []*part) []*messages.FoundActor {
+	if len(parts) == 1 {
+		return parts[0].found.GetActors()
+	}
+	a := g.mergeSorted(parts[:len(parts)/2])
+	b := g.mergeSorted(parts[len(parts)/2:])
+	merged := make([]*messages.FoundActor, 0, len(a)+len(b))
+	for len(a) > 0 && len(b) > 0 {
+		if g.compare(a[0].GetPosition(), b[0].GetPosition()) > 0 {
+			a, b = b, a
+		}
+		merged = append(merged, a[0])
+		a = a[1:]
+	}
+	return append(append(merged, a...), b...)
 }
 
 // notReady returns the error for an index that is not ready. For the progress of a build, the first partition of an
@@ -182,7 +276,7 @@ func (g *gathering) cut(found []*messages.FoundActor) (n int, full bool) {
 }
 
 func (g *gathering) listing(found []*messages.FoundActor) *Listing {
-	list := &Listing{Index: g.parts[0].found.GetIndex().GetName(), Count: g.count, LagMillis: g.lag}
+	list := &Listing{Index: g.parts[0].found.GetIndex().GetName(), Count: g.count}
 	n, _ := g.cut(found)
 	more := len(found) > n
 	for _, p := range g.parts {

@@ -53,18 +53,24 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 	if partitions == 0 {
 		return nil, NoCluster()
 	}
-	g := &gathering{question: pageQuestion{r, page, fresh, timeout, began.Add(timeout)}, partitions: int(partitions)}
-	if find := page.GetFind(); find != nil {
-		g.after = find.GetAfter()
-		g.limit = int(find.GetLimit())
-	} else {
-		g.after = []byte(page.GetList().GetAfter())
-		g.limit = int(page.GetList().GetLimit())
-	}
-	list, err := g.run(ctx)
+	question := pageQuestion{r, page, fresh, timeout, began.Add(timeout)}
+	g := newGathering(question, partitions)
+	skipped, err := g.skip(ctx, q.Offset)
 	if err != nil {
 		return nil, err
 	}
+	list, err := g.run(ctx)
+	if err == nil && q.WithTotal && !q.CountOnly {
+		// A list that was read from its start to its end needs no count.
+		list.Total = uint64(skipped + len(list.Actors))
+		if q.After != "" || list.Next != "" {
+			list.Total, err = g.countAll(ctx)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	list.LagMillis = g.lag
 	list.stamp(began)
 	return list, nil
 }
@@ -72,14 +78,15 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 // List collects one page of the actors of a kind, or their number, from all partitions.
 func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Freshness, timeout time.Duration) (*Listing, error) {
 	return r.Page(ctx, actors.ListQuery{
-		Kind: ask.GetKind(), Prefix: ask.GetPrefix(), After: ask.GetAfter(), Limit: int(ask.GetLimit()), CountOnly: ask.GetCount(),
+		Kind: ask.GetKind(), Prefix: ask.GetPrefix(), First: ask.GetFirst(), Last: ask.GetLast(), After: ask.GetAfter(),
+		Limit: int(ask.GetLimit()), CountOnly: ask.GetCount(),
 	}, fresh, timeout)
 }
 
 // Find collects one page of the actors that match a filter, or their number, from all
 // partitions. It fails unless all of them answer from the same, complete index.
 func (r *Reader) Find(ctx context.Context, q actors.ListQuery, count bool, timeout time.Duration) (*Listing, error) {
-	if q.Where == "" {
+	if !q.UsesIndex() {
 		_, err := q.Lookup() // it rejects an empty filter, with which Page would list all actors
 		return nil, err
 	}

@@ -56,10 +56,19 @@ func (q *pageQuestion) decode(want portion, reply *messages.Reply) (*messages.Fo
 	if q.filters() {
 		err = decode(reply, partition, found)
 	} else {
-		err = decodeList(reply, partition, found)
+		err = q.decodeList(reply, partition, found)
 	}
 	if err != nil {
 		return nil, explainOlderNode(err, partition, q.message(want, 0))
+	}
+	if q.page.GetFind().GetOrderBy() != "" && !found.GetOrdered() {
+		return nil, olderNode(partition, lacksOrders)
+	}
+	// One allocation serves all positions.
+	skipped := make([]messages.FoundActor, len(found.GetPositions()))
+	for i, position := range found.GetPositions() {
+		skipped[i].Position = position
+		found.Actors = append(found.Actors, &skipped[i])
 	}
 	if len(found.GetNext()) > 0 && bytes.Equal(found.GetNext(), want.after) {
 		return nil, bug(partition, "makes no progress")
@@ -68,12 +77,16 @@ func (q *pageQuestion) decode(want portion, reply *messages.Reply) (*messages.Fo
 }
 
 // decodeList reads the answer to a list as that of a lookup.
-func decodeList(reply *messages.Reply, partition uint64, found *messages.FoundActors) error {
+func (q *pageQuestion) decodeList(reply *messages.Reply, partition uint64, found *messages.FoundActors) error {
 	list := &messages.ActorList{}
 	if err := decode(reply, partition, list); err != nil {
 		return err
 	}
+	if ask := q.page.GetList(); (ask.GetFirst() != "" || ask.GetLast() != "") && !list.GetBounded() {
+		return olderNode(partition, "the first and the last key of lists")
+	}
 	found.Count = list.GetCount()
+	found.Positions = list.GetPositions()
 	found.Merged = list.GetMerged()
 	for _, a := range list.GetActors() {
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
@@ -89,12 +102,15 @@ func decodeList(reply *messages.Reply, partition uint64, found *messages.FoundAc
 
 // message returns the question for a portion. Without options, older nodes understand the question.
 func (q *pageQuestion) message(want portion, limit int) *messages.Question {
-	page := &messages.ReadPage{Descending: q.page.GetDescending(), States: q.page.GetStates(), StateBytes: uint32(want.stateBytes)}
+	page := &messages.ReadPage{
+		Descending: q.page.GetDescending(), States: q.page.GetStates(), StateBytes: uint32(want.stateBytes),
+		PositionsOnly: q.page.GetPositionsOnly(),
+	}
 	merge := &messages.MergePartitions{Others: uint32(want.size() - 1), Limit: uint32(limit)}
 	question := &messages.Question{}
 	if ask := q.page.GetFind(); ask != nil {
 		find := &messages.FindActors{
-			Kind: ask.GetKind(), Where: ask.GetWhere(), Count: ask.GetCount(),
+			Kind: ask.GetKind(), Where: ask.GetWhere(), OrderBy: ask.GetOrderBy(), Count: ask.GetCount(),
 			After: want.after, Limit: uint32(want.each), Others: merge.GetOthers(), Merge: merge,
 		}
 		page.Selection = &messages.ReadPage_Find{Find: find}
@@ -105,7 +121,7 @@ func (q *pageQuestion) message(want portion, limit int) *messages.Question {
 		page.Selection = &messages.ReadPage_List{List: list}
 		question.Question = &messages.Question_List{List: list}
 	}
-	if page.GetDescending() || page.GetStates() {
+	if page.GetDescending() || page.GetStates() || page.GetPositionsOnly() {
 		question.Question = &messages.Question_Page{Page: page}
 	}
 	return question
@@ -115,17 +131,24 @@ func (q *pageQuestion) message(want portion, limit int) *messages.Question {
 // filter. They have no code of their own, and would blame the caller.
 func explainOlderNode(err error, partition uint64, question *messages.Question) error {
 	e, ok := errors.AsType[*actors.Error](err)
-	var lacks string
 	switch {
 	case !ok || e.Code != actors.CodeInvalid:
 		return err
 	case question.GetPage() != nil && errtext.UnknownQuestion.Starts(e.Message):
-		lacks = "descending order and states in lists"
+		return olderNode(partition, "descending order, states and offsets in lists")
 	case errtext.UnknownOperator.In(e.Message):
-		lacks = `"in" and != in filters`
-	default:
-		return err
+		return olderNode(partition, `"in" and != in filters`)
+	case errtext.EmptyFilter.In(e.Message):
+		return olderNode(partition, lacksOrders)
+	case errtext.LargeFilter.In(e.Message):
+		return olderNode(partition, "filters with more than 100 values or 16 KiB")
 	}
+	return err
+}
+
+const lacksOrders = "the order of lists by an index"
+
+func olderNode(partition uint64, lacks string) error {
 	return &actors.Error{Code: actors.CodeUnavailable, Partition: partition, Message: fmt.Sprintf(
 		"a node that serves or relays partition %d runs an older release, which lacks %s; upgrade all nodes first", partition, lacks)}
 }

@@ -73,7 +73,7 @@ func (f *fakeGroups) submit(_ context.Context, c *messages.Call, done func(*mess
 func TestPageAsksEachKnownGroupOnce(t *testing.T) {
 	f, r := newFakeGroups(nil)
 	_, err := r.Find(t.Context(), actors.ListQuery{Where: "a > 0", Limit: 20}, false, time.Minute)
-	if spans := r.groups.spans(24); err != nil || f.questions != 3 || !slices.Equal(spans, []span{{1, 8}, {9, 16}, {17, 24}}) {
+	if spans := r.groups.within(span{1, 24}); err != nil || f.questions != 3 || !slices.Equal(spans, []span{{1, 8}, {9, 16}, {17, 24}}) {
 		t.Errorf("%d questions found the groups %v, error %v", f.questions, spans, err)
 	}
 }

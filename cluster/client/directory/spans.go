@@ -33,17 +33,16 @@ func (e *groupEnds) learn(last uint64) {
 	}
 }
 
-// spans divides all partitions into the known groups.
-func (e *groupEnds) spans(partitions uint64) []span {
+// within divides a span into the known groups.
+func (e *groupEnds) within(s span) []span {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	all := make([]span, 0, len(e.sorted)+1)
-	first := uint64(1)
+	all := make([]span, 0, min(len(e.sorted)+1, s.size()))
 	for _, last := range e.sorted {
-		if last < partitions {
-			all = append(all, span{first, last})
-			first = last + 1
+		if s.first <= last && last < s.last {
+			all = append(all, span{s.first, last})
+			s.first = last + 1
 		}
 	}
-	return append(all, span{first, partitions})
+	return append(all, s)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
@@ -179,7 +181,8 @@ func (ls *Lists) readerWithout(partitions []uint64) *directory.Reader {
 func skipping(r *directory.Reader, skips func(partition uint64) bool) *directory.Reader {
 	return &directory.Reader{Partitions: r.Partitions, Ask: func(ctx context.Context, c *messages.Call) *messages.Reply {
 		if skips(c.GetPartition()) {
-			return &messages.Reply{Code: messages.Code_CODE_OK}
+			empty, _ := proto.Marshal(&messages.ActorList{Bounded: true}) // it has no text that could be invalid
+			return &messages.Reply{Code: messages.Code_CODE_OK, Payload: empty}
 		}
 		if list := cmp.Or(c.GetQuestion().GetList(), c.GetQuestion().GetPage().GetList()); list != nil {
 			list.Merge = nil // the answer could cover a skipped partition
