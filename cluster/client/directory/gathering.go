@@ -143,12 +143,13 @@ func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error)
 	}
 }
 
-// share returns how many actors to request from a number of partitions: their expected number, and two standard deviations.
-// Each further actor costs the read and the transfer of a state, and too few cost another question.
+// share returns how many actors to request from a number of partitions. Each further actor costs the read and the transfer of a
+// state, and too few cost another question. So the margin is two standard deviations, and a little more if many groups could exceed it.
 func (g *gathering) share(partitions int) int {
-	fraction := float64(partitions) / float64(g.span.size())
-	expected := float64(g.limit) * fraction
-	return min(g.limit, int(expected+2*math.Sqrt(expected*(1-fraction)))+2)
+	groups := float64(g.span.size()) / float64(partitions)
+	expected := float64(g.limit) / groups
+	margin := 2*math.Sqrt(expected*(1-1/groups)) + math.Log10(groups)
+	return min(g.limit, int(expected+margin)+1)
 }
 
 // alternatives returns the indexes that the partitions chose for a first page, if they differ.
