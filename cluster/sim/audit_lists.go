@@ -1,11 +1,12 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,8 +14,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,16 +26,15 @@ const (
 	probeMerged   = "one answer covered several partitions"
 )
 
-// startLookups starts a client for each kind with indexes. It checks lookups throughout the run.
+// startLookups starts a client for each kind with indexes. It checks lists and lookups throughout the run.
 func startLookups(w *World) {
 	for _, b := range w.cfg.Behaviors {
-		indexes := b.Indexes()
-		if len(indexes) == 0 {
+		if len(b.Indexes()) == 0 {
 			continue
 		}
 		w.Go(func(c *Client) {
 			for c.Running() {
-				c.checkLookup(uint64(1+c.rng.IntN(w.cfg.Partitions)), b, indexes[c.rng.IntN(len(indexes))])
+				c.checkList(uint64(1+c.rng.IntN(w.cfg.Partitions)), b)
 				c.Sleep(virtual.Between(c.rng, 0, 200*time.Millisecond))
 			}
 		})
@@ -45,117 +46,224 @@ func startLookups(w *World) {
 	}
 }
 
-// randomFilter compares the first fields of an index with the values of a state.
-func (c *Client) randomFilter(x *index.Index, state []byte) string {
+// randomFilter compares the first fields of an index with the values of some states.
+func (c *Client) randomFilter(x *index.Index, state func() []byte) string {
 	conditions := strings.Split(x.Name, ",")[:1+c.rng.IntN(len(x.Fields))]
-	values := x.Values(state)
+	values := x.Values(state())
 	for i, field := range conditions {
-		operator := "="
-		if i == len(conditions)-1 && c.rng.IntN(3) > 0 {
-			operator = []string{"=", "<", "<=", ">", ">="}[c.rng.IntN(5)]
+		operators := []string{"=", "=", "in"}
+		if i == len(conditions)-1 {
+			operators = append(operators, "!=", "<", "<=", ">", ">=")
 		}
-		conditions[i] = fmt.Sprintf("%s %s %q", field, operator, values[i])
+		operator, operand := operators[c.rng.IntN(len(operators))], strconv.Quote(values[i])
+		if operator == "in" {
+			for range c.rng.IntN(6) {
+				operand += ", " + strconv.Quote(x.Values(state())[i])
+			}
+			operand = "(" + operand + ")"
+		}
+		conditions[i] = field + " " + operator + " " + operand
 	}
 	return strings.Join(conditions, " and ")
 }
 
-// checkLookup reads the pages of a random lookup. Each must match the committed states at the
-// log entry that its reply names.
-func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Index) {
-	states, least := c.env.committed.StatesAt(partition, b.Kind(), math.MaxUint64)
+// randomQuery selects actors by their keys or by an index. states are some of those that exist.
+func (c *Client) randomQuery(b *actors.Behavior, states map[string]*messages.ActorRow) actors.ListQuery {
 	keys := append(slices.Sorted(maps.Keys(states)), "")
-	ask := &messages.FindActors{
-		Kind: b.Kind(), Where: c.randomFilter(x, states[keys[c.rng.IntN(len(keys))]].GetState()), Limit: uint32(1 + c.rng.IntN(20)),
+	key := func() string { return keys[c.rng.IntN(len(keys))] }
+	x := b.Indexes()[c.rng.IntN(len(b.Indexes()))]
+	q := actors.ListQuery{Kind: b.Kind(), Limit: 1 + c.rng.IntN(20), Descending: c.rng.IntN(2) == 0, CountOnly: c.rng.IntN(6) == 0}
+	q.States = !q.CountOnly && c.rng.IntN(3) == 0
+	switch c.rng.IntN(8) {
+	case 0:
+		prefix := []rune(key())
+		q.Prefix = string(prefix[:c.rng.IntN(len(prefix)+1)])
+	case 1:
+		q.First = key()
+		q.Last = key()
+	case 2:
+		q.OrderBy = x.Name
+	default:
+		q.Where = c.randomFilter(x, func() []byte { return states[key()].GetState() })
 	}
-	first := partition
-	if c.rng.IntN(4) > 0 {
-		first -= uint64(c.rng.IntN(min(int(partition), 3)))
-		ask.Merge = &messages.MergePartitions{Others: uint32(c.rng.IntN(c.env.cfg.Partitions)), Limit: ask.GetLimit()}
+	return q
+}
+
+// checkList reads the answers to a random list. Each must match the committed states at the log entry that its reply names.
+func (c *Client) checkList(partition uint64, b *actors.Behavior) {
+	states, least := c.env.committed.StatesAt(partition, b.Kind(), math.MaxUint64)
+	page, err := c.randomQuery(b, states).Question()
+	if err != nil {
+		return // the first key follows the last one, or a filter can't name a value
 	}
-	call := &messages.Call{Partition: first, Question: &messages.Question{Question: &messages.Question_Find{Find: ask}}}
+	page.PositionsOnly = !page.GetStates() && c.rng.IntN(5) == 0
+	page.StateBytes = actors.TurnBytesMax
+	call := &messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Page{Page: page}}}
+	c.widen(call)
 	if c.rng.IntN(3) == 0 {
 		call.MaxLagMs, least = 2000, 0
 	}
 	for range 5 {
-		matching, err := b.Plan(ask)
-		if err != nil {
-			return // the state has no value that a filter can name
-		}
 		reply := c.ask(proto.CloneOf(call))
-		found := &messages.FoundActors{}
-		if reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(reply.GetPayload(), found) != nil {
+		found, ok := decodeFound(page, reply)
+		if !ok || c.env.committed.Abandoned {
 			return
 		}
-		if c.env.committed.Abandoned {
-			return
-		}
-		if status := found.GetIndex(); !status.GetReady() {
+		if status := found.GetIndex(); status != nil && !status.GetReady() {
 			if status.GetBuilt() > 0 {
 				c.env.journal.Probe(probeBuilding)
 			}
 			return
 		}
-		covered := first+uint64(found.GetMerged().GetOthers()) >= partition
+		covered := call.GetPartition()+uint64(found.GetMerged().GetOthers()) >= partition
 		if covered && reply.GetIndex() < least {
 			c.env.journal.Violate("a lookup sees every earlier command", "partition %d answered at entry %d, after entry %d was committed",
 				partition, reply.GetIndex(), least)
 		}
-		c.env.compareLookup(first, reply.GetIndex(), ask, matching, found)
-		ask.After = found.GetNext()
-		if len(ask.GetAfter()) == 0 {
+		c.env.compareList(b, call, reply.GetIndex(), found)
+		switch next := found.GetNext(); {
+		case len(next) == 0:
 			return
+		case page.GetFind() != nil:
+			page.GetFind().After = next
+		default:
+			page.GetList().After = string(next)
 		}
 	}
 }
 
-func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActors, matching *index.Range, found *messages.FoundActors) {
-	states, _ := env.committed.StatesAt(partition, ask.GetKind(), at)
+// widen lets further partitions answer a list. Mostly those are its whole group, because only that has a cache.
+func (c *Client) widen(call *messages.Call) {
+	page := call.GetQuestion().GetPage()
+	merge := &messages.MergePartitions{Others: uint32(c.env.cfg.Partitions), Limit: page.GetFind().GetLimit() + page.GetList().GetLimit()}
+	switch table := c.env.fleet.Ring.Table(); c.rng.IntN(6) {
+	case 0:
+		return
+	case 1:
+		call.Partition -= uint64(c.rng.IntN(min(int(call.GetPartition()), 3)))
+		merge.Others = uint32(c.rng.IntN(c.env.cfg.Partitions))
+	default:
+		call.Partition = max(ring.GroupOf(table, call.GetPartition()), 1)
+	}
+	if find := page.GetFind(); find != nil {
+		find.Merge = merge
+	} else {
+		page.GetList().Merge = merge
+	}
+}
+
+// decodeFound returns the answer to a list or a lookup in the form of a lookup's.
+func decodeFound(page *messages.ReadPage, reply *messages.Reply) (found *messages.FoundActors, ok bool) {
+	found, list := &messages.FoundActors{}, &messages.ActorList{}
+	if reply.GetCode() != actors.CodeOK {
+		return nil, false
+	}
+	if page.GetFind() != nil {
+		return found, proto.Unmarshal(reply.GetPayload(), found) == nil
+	}
+	if proto.Unmarshal(reply.GetPayload(), list) != nil {
+		return nil, false
+	}
+	found.Count, found.Merged = list.GetCount(), list.GetMerged()
+	found.Positions = list.GetPositions()
+	found.Next = []byte(list.GetNextAfter())
+	for _, a := range list.GetActors() {
+		found.Actors = append(found.Actors, &messages.FoundActor{Actor: a})
+	}
+	return found, true
+}
+
+// compareList compares an answer with the committed states at a log entry.
+func (env *clientEnv) compareList(b *actors.Behavior, call *messages.Call, at uint64, found *messages.FoundActors) {
+	page := call.GetQuestion().GetPage()
+	states, _ := env.committed.StatesAt(call.GetPartition(), b.Kind(), at)
 	for i := range uint64(found.GetMerged().GetOthers()) {
-		others, _ := env.committed.StatesAt(partition+1+i, ask.GetKind(), at)
+		others, _ := env.committed.StatesAt(call.GetPartition()+1+i, b.Kind(), at)
 		maps.Copy(states, others)
 		env.journal.Probe(probeMerged)
 	}
-	var entries [][]byte
+	positions, known := positionsOf(b, page, found.GetIndex().GetId(), states)
+	if !known {
+		return
+	}
+	slices.Sort(positions)
+	if page.GetDescending() {
+		slices.Reverse(positions)
+	}
+	if next := string(found.GetNext()); next != "" {
+		positions = slices.DeleteFunc(positions, func(p string) bool { return p != next && (p > next) != page.GetDescending() })
+	}
+	var got, want []string
+	switch {
+	case page.GetFind().GetCount() || page.GetList().GetCount():
+		got = append(got, fmt.Sprint(found.GetCount(), " actors"))
+		want = append(want, fmt.Sprint(len(positions), " actors"))
+	case page.GetPositionsOnly():
+		for _, position := range found.GetPositions() {
+			got = append(got, string(position))
+		}
+		want = positions
+	default:
+		for _, position := range positions {
+			key := index.Key([]byte(position))
+			want = append(want, describeListed(key, states[key].GetVersion(), states[key].GetState(), page.GetStates()))
+		}
+		for _, f := range found.GetActors() {
+			a := f.GetActor()
+			got = append(got, describeListed(a.GetKey(), a.GetVersion(), a.GetState(), page.GetStates()))
+			env.journal.Probe(probeFound)
+		}
+	}
+	if !slices.Equal(got, want) {
+		env.journal.Violate("lookups match the committed state", "partition %d at entry %d, %s: got %q, want %q",
+			call.GetPartition(), at, describeQuestion(page), got, want)
+	}
+}
+
+// positionsOf returns the positions of the states that a question selects, in any order. known is false if another index than
+// that of this program has answered.
+func positionsOf(
+	b *actors.Behavior, page *messages.ReadPage, indexID uint64, states map[string]*messages.ActorRow,
+) (positions []string, known bool) {
+	if ask := page.GetList(); ask != nil {
+		for key := range states {
+			follows := ask.GetAfter() == "" || (key != ask.GetAfter() && (key > ask.GetAfter()) != page.GetDescending())
+			inRange := strings.HasPrefix(key, ask.GetPrefix()) && key >= ask.GetFirst() && (ask.GetLast() == "" || key <= ask.GetLast())
+			if follows && inRange && (b.Hints().Workflow == nil || !protocol.HidesMapWorker(ask.GetPrefix(), key)) {
+				positions = append(positions, key)
+			}
+		}
+		return positions, true
+	}
+	matching, err := b.Select(page.GetFind(), page.GetDescending())
+	if err != nil || matching.Index.ID != indexID {
+		return nil, false
+	}
 	for key, row := range states {
-		for entry := range index.Entries(matching.Index.ID, matching.Index.Fields, key, row.GetState()) {
-			if matching.Contains(entry) && (len(found.GetNext()) == 0 || bytes.Compare(entry, found.GetNext()) <= 0) {
-				entries = append(entries, entry)
+		for entry := range index.Entries(indexID, matching.Index.Fields, key, row.GetState()) {
+			for _, branch := range matching.Branches {
+				if slices.ContainsFunc(branch.Ranges, func(r index.Range) bool { return r.Contains(entry) }) {
+					positions = append(positions, string(branch.Position(entry)))
+				}
 			}
 		}
 	}
-	slices.SortFunc(entries, bytes.Compare)
-	var got, want []string
-	for _, entry := range entries {
-		want = append(want, fmt.Sprintf("%s@%d", index.Key(entry), states[index.Key(entry)].GetVersion()))
-	}
-	for _, f := range found.GetActors() {
-		got = append(got, fmt.Sprintf("%s@%d", f.GetActor().GetKey(), f.GetActor().GetVersion()))
-		env.journal.Probe(probeFound)
-	}
-	if !slices.Equal(got, want) {
-		env.journal.Violate("lookups match the committed state", "partition %d at entry %d, %s where %s: got %v, want %v",
-			partition, at, ask.GetKind(), ask.GetWhere(), got, want)
-	}
+	return positions, true
 }
 
-func isBuilding(s *messages.IndexStatus) bool {
-	return s.GetDeclared() && !s.GetReady() && !s.GetAwaitsUpgrade()
+func describeListed(key string, version uint64, state []byte, withState bool) string {
+	if withState {
+		return fmt.Sprintf("%s@%d with the state %08x", key, version, crc32.ChecksumIEEE(state))
+	}
+	return fmt.Sprintf("%s@%d", key, version)
 }
 
-// awaitIndexes waits until the declared indexes of a kind are ready, while builds advance.
-func (c *Client) awaitIndexes(partition uint64, kind string) {
-	c.patience = c.env.cfg.Deadline
-	question := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: kind}}}
-	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
-		list := &messages.IndexList{}
-		err := c.Ask(partition, question, list)
-		if deploy.Explained(err) || (err == nil && !slices.ContainsFunc(list.GetIndexes(), isBuilding)) {
-			return
-		}
-		if err != nil || proto.Equal(list, before) {
-			c.env.journal.Violate("the build of an index ends", "partition %d, %s: %v, error %v", partition, kind, list, err)
-			return
-		}
-		before = list
+// describeQuestion avoids the text form of messages, which differs between builds.
+func describeQuestion(page *messages.ReadPage) string {
+	if ask := page.GetFind(); ask != nil {
+		return fmt.Sprintf("%s where %q, by %q, descending %t", ask.GetKind(), ask.GetWhere(), ask.GetOrderBy(), page.GetDescending())
 	}
+	ask := page.GetList()
+	return fmt.Sprintf("%s with the prefix %q, from %q to %q, after %q, descending %t",
+		ask.GetKind(), ask.GetPrefix(), ask.GetFirst(), ask.GetLast(), ask.GetAfter(), page.GetDescending())
 }

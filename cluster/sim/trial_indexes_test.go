@@ -14,12 +14,18 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-var setProfile = actors.NewCommand[*userspb.User, *userspb.Empty]("profile", "Set")
+var (
+	setProfile   = actors.NewCommand[*userspb.User, *userspb.Empty]("profile", "Set")
+	eraseProfile = actors.NewCommand[*userspb.Empty, *userspb.Empty]("profile", "Erase")
+)
 
 // profiles is a program with the indexes that the bits of a mask select.
 func profiles(mask int) []*actors.Behavior {
 	options := []actors.Option{actors.On(setProfile, func(tx *actors.Tx[*userspb.User], m *userspb.User) (*userspb.Empty, error) {
 		tx.State = m
+		return nil, nil
+	}), actors.On(eraseProfile, func(tx *actors.Tx[*userspb.User], _ *userspb.Empty) (*userspb.Empty, error) {
+		tx.Erase()
 		return nil, nil
 	})}
 	for i, x := range []actors.Option{actors.Index("email"), actors.Index("country", "age")} {
@@ -102,7 +108,7 @@ func stageLookups(seed uint64) (Config, func(w *World)) {
 	tr.clientsOf = func(*World) []func(c *Client) { return []func(c *Client){editing, findingOwn, findingOwn} }
 	cfg := growing(tr.config(seed))
 	cfg.Partitions, cfg.Duration = 24, 30*time.Second
-	cfg.Limits.ScanRows = 8 << (seed % 6)                                // a summary takes many steps, or few
+	cfg.Limits.ScanRows = 8 << (seed % 6)                                // a list takes many loads, or few
 	cfg.Faults.Every = map[string]time.Duration{"clock": 0, "strobe": 0} // backups need a time that separates entries
 	return cfg, func(w *World) {
 		a := startArchive(w)
