@@ -22,7 +22,7 @@ import (
 
 var (
 	keptDir = flag.String("dir", "", "absolute directory in which BenchmarkSize keeps its cluster, so that a later run can continue")
-	steps   = flag.String("steps", "seed,fill,restart,replace,backup,restore,index,verify", "steps of BenchmarkSize")
+	steps   = flag.String("steps", "seed,fill,restart,replace,backup,restore,index,verify,list", "steps of BenchmarkSize")
 
 	debugListen = flag.String("debug-listen", "", "address for the Go profiles of one node of BenchmarkSize")
 )
@@ -63,6 +63,7 @@ func BenchmarkSize(b *testing.B) {
 		"index":   func() { r.measureUnderLoad("build an index", r.buildIndex) },
 		"backup":  func() { r.measureUnderLoad("back up", r.backUp) },
 		"restore": r.restore,
+		"list":    r.listRecords,
 		"verify":  func() { r.measure("verify the records", func() { r.verifyRecords(r.progress.Records) }) },
 	}
 	for name := range strings.SplitSeq(*steps, ",") {
