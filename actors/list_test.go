@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,7 +39,7 @@ func TestWhereRejectsUnsuitableValues(t *testing.T) {
 		{"a in ?", "(x)", "in parentheses"},
 		{"a = ?", []string{"x and b = y"}, `is a []string; use`},
 		{"a in ?", [][]string{{"x"}}, "contains a []string"},
-		{"a in ?", make([]int, 101), "more than 100 values"},
+		{"a in ?", make([]int, 1001), "more than 1000 values"},
 		{"a in ?", nil, "is a <nil>"},
 	} {
 		got, err := actors.Where(test.filter, test.value)
@@ -63,5 +64,54 @@ func TestIgnoredOptionsAreErrors(t *testing.T) {
 	n, err := actors.CountWhere(t.Context(), plainDirectory{}, "k", "a = 1")
 	if want := "must support ListQuery.CountOnly"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("CountWhere = %d, %v; want an error with %q", n, err, want)
+	}
+}
+
+func TestQuestionChecksTheOptions(t *testing.T) {
+	for _, test := range []struct {
+		q       actors.ListQuery
+		wantErr string
+	}{
+		{actors.ListQuery{First: "a", Last: "a", Prefix: "b", Offset: 1, WithTotal: true, States: true}, ""},
+		{actors.ListQuery{First: "b", After: "c", WithTotal: true}, ""},
+		{actors.ListQuery{OrderBy: "a", CountOnly: true}, ""},
+		{actors.ListQuery{CountOnly: true, States: true}, "a count has no states"},
+		{actors.ListQuery{Offset: -1}, "is negative"},
+		{actors.ListQuery{Offset: 1, CountOnly: true}, "a count has no offset"},
+		{actors.ListQuery{Offset: 1, After: "a"}, "leave out the offset"},
+		{actors.ListQuery{First: "b", Last: "a", Descending: true}, "sorts after the last key"},
+		{actors.ListQuery{First: "a\x00"}, "a zero byte"},
+		{actors.ListQuery{Last: "a\x00"}, "a zero byte"},
+		{actors.ListQuery{First: "\xff"}, "UTF-8"},
+		{actors.ListQuery{Last: "\xff"}, "UTF-8"},
+		{actors.ListQuery{Where: "a = 1", Prefix: "a"}, "starts with"},
+		{actors.ListQuery{Where: "a = 1", First: "a"}, "cannot select keys"},
+		{actors.ListQuery{OrderBy: "a", Last: "a"}, "cannot select keys"},
+		{actors.ListQuery{OrderBy: "a", Prefix: "a"}, "cannot select keys"},
+		{actors.ListQuery{OrderBy: "a", Where: "a"}, "expected"},
+		{actors.ListQuery{OrderBy: "\xff"}, "is not an order"},
+		{actors.ListQuery{OrderBy: strings.Repeat("a", 513)}, "is not an order"},
+	} {
+		ask, err := test.q.Question()
+		switch {
+		case test.wantErr != "":
+			if actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("%+v: got %v, want an invalid call with %q", test.q, err, test.wantErr)
+			}
+		case err != nil:
+			t.Errorf("%+v: %v", test.q, err)
+		case ask.GetList().GetFirst() != test.q.First || ask.GetList().GetLast() != test.q.Last:
+			t.Errorf("%+v: the question %v has other keys", test.q, ask)
+		case ask.GetFind().GetOrderBy() != test.q.OrderBy:
+			t.Errorf("%+v: the question %v has another order", test.q, ask)
+		}
+	}
+}
+
+func TestWhereTakesAThousandUUIDs(t *testing.T) {
+	const uuid = "123e4567-e89b-42d3-a456-426614174000"
+	where, err := actors.Where("a in ?", slices.Repeat([]string{uuid}, 1000))
+	if n := strings.Count(where, uuid); err != nil || n != 1000 {
+		t.Errorf("got %d values, %v", n, err)
 	}
 }

@@ -187,9 +187,10 @@ func TestErrorsNameTheCause(t *testing.T) {
 		"string = b":                "another filter",
 
 		"string = " + strings.Repeat("x", TextBytesMax+1):           "the limit is 512",
-		"string in " + numbers(RangesMax+1):                         "more than 100 values",
-		"string in " + numbers(11) + " and int32 in " + numbers(10): "more than 100 ranges",
-		"string in " + numbers(51) + " and int32 != 0":              "more than 100 ranges",
+		"string in " + numbers(RangesMax+1):                         "more than 1000 values",
+		"string in " + numbers(11) + " and int32 in " + numbers(91): "more than 1000 ranges",
+		"string in " + numbers(501) + " and int32 != 0":             "more than 1000 ranges",
+		"string = a" + strings.Repeat(" ", FilterBytesMax):          "the limit is 49152",
 	} {
 		if _, err := Plan(stateType, indexes, filter, []byte("foreign cursor")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", filter, err, want)
