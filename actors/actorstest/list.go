@@ -25,30 +25,26 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	}
 	b := w.behaviors[q.Kind]
 	limit := int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
-	var matching *index.Selection
-	if q.Where != "" {
-		matching, err = b.Select(ask.GetFind(), q.Descending)
-		if err != nil {
-			return nil, err
-		}
-	}
-	found := map[string]*actorRecord{}
-	for id, s := range w.subjects {
-		if id.Kind == q.Kind && s.version > 0 {
-			if position := s.listPosition(q, matching); position != "" {
-				found[position] = s
-			}
-		}
+	found, matching, err := w.selectActors(q, ask.GetFind())
+	if err != nil {
+		return nil, err
 	}
 	if q.CountOnly {
 		return &actors.ListPage{Total: uint64(len(found))}, nil
 	}
 	page := &actors.ListPage{}
+	if q.WithTotal {
+		page.Total, err = w.countAllPages(q, matching)
+		if err != nil {
+			return nil, err
+		}
+	}
 	positions := slices.Sorted(maps.Keys(found))
 	stateBytes := 0
 	if q.Descending {
 		slices.Reverse(positions)
 	}
+	positions = positions[min(q.Offset, len(positions)):]
 	for i, position := range positions {
 		s := found[position]
 		stateBytes += len(s.stored.State)
@@ -74,8 +70,40 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	return page, nil
 }
 
+// selectActors returns the actors of a list from its cursor on, by position. find and matching are nil unless the list uses an index.
+func (w *World) selectActors(
+	q actors.ListQuery, find *messages.FindActors,
+) (found map[string]*actorRecord, matching *index.Selection, err error) {
+	if q.UsesIndex() {
+		matching, err = w.behaviors[q.Kind].Select(find, q.Descending)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	found = map[string]*actorRecord{}
+	for id, s := range w.subjects {
+		if id.Kind == q.Kind && s.version > 0 {
+			if position := s.listPosition(q, matching); position != "" {
+				found[position] = s
+			}
+		}
+	}
+	return found, matching, nil
+}
+
+// countAllPages counts the actors of a list from its start, in the index that has answered the page.
+func (w *World) countAllPages(q actors.ListQuery, matching *index.Selection) (uint64, error) {
+	q.After = ""
+	var find *messages.FindActors
+	if matching != nil {
+		find = &messages.FindActors{Kind: q.Kind, Where: q.Where, OrderBy: q.OrderBy, After: index.Prefix(matching.Index.ID)}
+	}
+	all, _, err := w.selectActors(q, find)
+	return uint64(len(all)), err
+}
+
 // listPosition returns the actor's position in a list; empty if the list omits the actor. matching is nil
-// for a query without a filter.
+// for a query that uses no index.
 func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection) string {
 	key := a.id.Key
 	if matching == nil {
@@ -83,6 +111,9 @@ func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection
 			return ""
 		}
 		if !strings.HasPrefix(key, q.Prefix) || (q.After != "" && (key == q.After || (key < q.After) != q.Descending)) {
+			return ""
+		}
+		if key < q.First || (q.Last != "" && key > q.Last) {
 			return ""
 		}
 		return key
