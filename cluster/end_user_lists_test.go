@@ -45,6 +45,7 @@ func (s *site) listAll(token string, query url.Values) (keys []string) {
 			s.t.Fatalf("%v: the cursor %q is not one of her keys", query, page.Next)
 		}
 		query.Set("after", page.Next)
+		query.Del("offset")
 	}
 }
 
@@ -78,7 +79,10 @@ func testEndUsersListTheirOwnActors(t *testing.T) {
 			slices.Reverse(want)
 		}
 	}
+	s.checkOwnRanges(alice, own)
 
+	s.expect(alice, httpRequest("GET /v1/actors/diary?offset=1&after=a", ""), http.StatusBadRequest, "an offset cannot be combined")
+	s.expect(alice, httpRequest("GET /v1/actors/diary?first=z&last=y", ""), http.StatusBadRequest, "sorts after the last key")
 	s.expect(alice, httpRequest("GET /v1/actors/diary?states=true", ""), http.StatusForbidden, "read_state")
 	s.expect(alice, httpRequest("GET /v1/actors/cart", ""), http.StatusForbidden, `the kind \"cart\"`)
 	s.expect(alice, httpRequest("POST "+diaries+"bob/(list)", `""`), http.StatusForbidden, `the key \"bob\"`)
@@ -91,6 +95,31 @@ func testEndUsersListTheirOwnActors(t *testing.T) {
 	s.expect(reader, httpRequest("GET /v1/actors/diary?states=true&limit=1", ""), http.StatusOK, `"state":":alice "`)
 	s.expect(reader, httpRequest("GET /v1/actors/diary?where=value%3D1", ""), http.StatusForbidden, "")
 	s.expect(reader, httpRequest("GET /v1/actors/diary?where=", ""), http.StatusForbidden, "")
+	s.expect(reader, httpRequest("GET /v1/actors/diary?order_by=value", ""), http.StatusForbidden, "")
+}
+
+// checkOwnRanges checks that ranges of keys, offsets and totals cover only a user's own keys.
+func (s *site) checkOwnRanges(token string, own []string) {
+	for _, r := range [][2]string{{"", ""}, {"alice/", ""}, {"alice/2", "shared"}, {"", "alice/"}, {"b", "team/a/x"}, {"b", "c"}} {
+		first, last := r[0], r[1]
+		want := slices.DeleteFunc(slices.Clone(own), func(key string) bool { return key < first || (last != "" && key > last) })
+		path := "GET /v1/actors/diary?first=" + first + "&last=" + last
+		s.expect(token, httpRequest(path+"&count=true", ""), http.StatusOK, fmt.Sprintf(`"count":%d`, len(want)))
+		for _, start := range []string{"offset=0", "offset=3", "offset=99", "after=shared", "after=alice/2&order=desc"} {
+			s.expect(token, httpRequest(path+"&total=true&limit=2&"+start, ""), http.StatusOK, fmt.Sprintf(`"total":%d`, len(want)))
+		}
+		for _, order := range []string{"asc", "desc"} {
+			for offset := range len(want) + 2 {
+				query := url.Values{"first": {first}, "last": {last}, "order": {order}, "limit": {"3"}, "offset": {fmt.Sprint(offset)}}
+				query.Set("total", fmt.Sprint(offset%2 == 0))
+				rest := want[min(offset, len(want)):]
+				if got := s.listAll(token, query); !slices.Equal(got, rest) {
+					s.t.Errorf("%v from the offset %d: got %q, want %q", query, offset, got, rest)
+				}
+			}
+			slices.Reverse(want)
+		}
+	}
 }
 
 func TestTicketsForSeveralActors(t *testing.T) {

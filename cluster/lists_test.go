@@ -39,6 +39,11 @@ func httpLister(t *testing.T, web *http.Client, addr string) lister {
 		if q.Where != "" {
 			query.Set("where", q.Where)
 		}
+		query.Set("order_by", q.OrderBy)
+		query.Set("first", q.First)
+		query.Set("last", q.Last)
+		query.Set("offset", fmt.Sprint(q.Offset))
+		query.Set("total", fmt.Sprint(q.WithTotal))
 		response, err := web.Get("http://" + addr + "/v1/actors/" + q.Kind + "?" + query.Encode())
 		if err != nil {
 			return nil, err
@@ -46,12 +51,19 @@ func httpLister(t *testing.T, web *http.Client, addr string) lister {
 		defer response.Body.Close()
 		var view struct {
 			api.ListView
-			Count uint64
+			Count         uint64
+			Code, Message string
 		}
-		if err := json.NewDecoder(response.Body).Decode(&view); err != nil || response.StatusCode != http.StatusOK {
-			t.Fatalf("%v: %s, %v", query, response.Status, err)
+		if err := json.NewDecoder(response.Body).Decode(&view); err != nil {
+			t.Fatalf("%.500s: %s, %v", query.Encode(), response.Status, err)
+		}
+		if response.StatusCode != http.StatusOK {
+			return nil, fmt.Errorf("%s: %s", view.Code, view.Message)
 		}
 		page := &actors.ListPage{Next: view.Next, Total: view.Count}
+		if view.Total != nil {
+			page.Total = *view.Total
+		}
 		for _, l := range view.Actors {
 			a, state := &messages.ListedActor{
 				Key: l.Key, Version: l.Version, StateBytes: l.StateBytes, BehaviorVersion: l.BehaviorVersion,
@@ -87,15 +99,34 @@ func grpcLister(web *http.Client, addr string) lister {
 	}
 }
 
+func pageLister(web *http.Client, addr string, protocol ...connect.ClientOption) lister {
+	page := connect.NewClient[messages.PageRequest, messages.SearchResponse](web,
+		"http://"+addr+"/ringmaster.ActorService/Page", protocol...)
+	return func(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) {
+		got, err := page.CallUnary(ctx, connect.NewRequest(&messages.PageRequest{
+			Kind: q.Kind, Prefix: q.Prefix, Where: q.Where, After: q.After, Limit: uint32(q.Limit),
+			Descending: q.Descending, States: q.States, Count: q.CountOnly,
+			OrderBy: q.OrderBy, First: q.First, Last: q.Last, Offset: uint32(q.Offset), Total: q.WithTotal,
+		}))
+		if err != nil {
+			return nil, err
+		}
+		return &actors.ListPage{Actors: got.Msg.GetActors(), Next: got.Msg.GetNext(), Total: got.Msg.GetCount()}, nil
+	}
+}
+
 func (p *profiles) listers() map[string]lister {
 	transport := &http.Transport{DialContext: sched.Dial, Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	p.t.Cleanup(transport.CloseIdleConnections)
 	web := &http.Client{Transport: transport}
+	http1 := &http.Client{Transport: &http.Transport{DialContext: sched.Dial}}
+	p.t.Cleanup(http1.CloseIdleConnections)
 	addr := p.Addrs()[0]
 	return map[string]lister{
 		"link": p.client.ListActors, "embedded": p.Nodes()[0].Client().ListActors,
-		"HTTP": httpLister(p.t, web, addr), "gRPC": grpcLister(web, addr),
+		"HTTP": httpLister(p.t, web, addr), "HTTP/1.1": httpLister(p.t, http1, addr), "Search": grpcLister(web, addr),
+		"Page": pageLister(web, addr, connect.WithGRPC()), "Page as JSON": pageLister(http1, addr, connect.WithProtoJSON()),
 	}
 }
 
@@ -111,10 +142,10 @@ func comparePages(t *testing.T, world *actorstest.World, listers map[string]list
 			got, err := list(within(t, patience), q)
 			if err != nil || got.Next != want.Next || got.Total != want.Total ||
 				!slices.EqualFunc(got.Actors, want.Actors, func(a, b *messages.ListedActor) bool { return proto.Equal(a, b) }) {
-				t.Fatalf("%s, %+v:\ngot  %.2000s, %v\nwant %.2000s", name, q, fmt.Sprint(got), err, fmt.Sprint(want))
+				t.Fatalf("%s, %+.200v:\ngot  %.2000s, %v\nwant %.2000s", name, q, fmt.Sprint(got), err, fmt.Sprint(want))
 			}
 		}
-		q.After, pages = want.Next, pages+1
+		q.After, q.Offset, pages = want.Next, 0, pages+1
 	}
 	return pages
 }
@@ -235,17 +266,30 @@ func testListedStatesNeedThePermissionToReadThem(t *testing.T) {
 	const list = "GET /v1/actors/diary?"
 	s.expect("admin", httpRequest(list+"states=true", ""), http.StatusOK, secretText)
 	s.expect("viewer", httpRequest(list+"order=desc&states=false", ""), http.StatusOK, `"behavior_version":1}]`)
-	for _, query := range []string{"states=true", "states=1", "st%61tes=T", "order=desc&states=true&states=false"} {
+	s.expect("viewer", httpRequest(list+"first=a&last=c&offset=1&total=true&order_by=", ""), http.StatusOK, `"total":1`)
+	for _, query := range []string{
+		"states=true", "states=1", "st%61tes=T", "order=desc&states=true&states=false", "order_by=value", "order_by=value&count=true",
+	} {
 		s.expect("viewer", httpRequest(list+query, ""), http.StatusForbidden, "")
 	}
-	for _, query := range []string{"states=false&states=true", "states=yes", "order=placed"} {
+	for _, query := range []string{
+		"states=false&states=true", "states=yes", "order=placed", "order_by=&order_by=value",
+		"offset=-1", "offset=x", "offset=2147483648", "total=yes",
+	} {
 		s.expect("viewer", httpRequest(list+query, ""), http.StatusBadRequest, "")
 	}
 	s.expect("admin", httpRequest(list+"states=true&count=true", ""), http.StatusBadRequest, "a count has no states")
 	search := rpcRequest("/ringmaster.ActorService/Search", `{"kind":"diary","states":true}`)
 	s.expect("admin", search, http.StatusOK, "google.protobuf.StringValue")
 	s.expect("viewer", search, http.StatusForbidden, "")
+	s.expect("viewer", rpcRequest("/ringmaster.ActorService/Page", `{"kind":"diary","orderBy":"value"}`), http.StatusForbidden, "")
+	s.expect("admin", httpRequest(list+"order_by=value&where=", ""), http.StatusBadRequest, "expected a condition")
+	s.expect("admin", httpRequest(list+"order_by=value&partial=true", ""), http.StatusBadRequest, "either order_by or partial")
 	link := s.dial("viewer")
+	if page, err := link.ListActors(within(t, patience),
+		actors.ListQuery{Kind: "diary", OrderBy: "value"}); actors.CodeOf(err) != messages.Code_CODE_FORBIDDEN {
+		t.Errorf("an order over a link: %v, %v", page, err)
+	}
 	if page, err := link.ListActors(within(t, patience), actors.ListQuery{Kind: "diary", Descending: true}); err != nil ||
 		len(page.Actors) != 1 || page.Actors[0].GetState() != nil {
 		t.Errorf("a list over a link: %v, %v", page, err)

@@ -98,12 +98,14 @@ type ListView struct {
 	Actors []ListedView `json:"actors"`
 	// Next is the parameter after of the next page; empty on the last page.
 	Next string `json:"next"`
+	// Total is the number of actors on all pages. It is nil without total=true.
+	Total *uint64 `json:"total,omitempty"`
 	// Lacks names the lost partitions that a list with partial=true leaves out.
 	Lacks string `json:"lacks,omitempty"`
 	LookupView
 }
 
-// LookupView describes the answer to a filter. It is empty without the parameter where.
+// LookupView describes the answer from an index. It is empty without the parameters where and order_by.
 type LookupView struct {
 	// Index is the fields of the index that answered, separated by commas.
 	Index string `json:"index,omitempty"`
@@ -117,7 +119,7 @@ type ListedView struct {
 	Version         uint64 `json:"version"`
 	StateBytes      uint64 `json:"state_bytes"`
 	BehaviorVersion uint64 `json:"behavior_version"`
-	// IndexedValues is nil without a filter. As a pointer, it keeps ListedView comparable.
+	// IndexedValues is nil unless an index answered. As a pointer, it keeps ListedView comparable.
 	*IndexedValues
 	// ListedState is nil without the parameter states.
 	*ListedState

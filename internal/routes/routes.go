@@ -123,7 +123,10 @@ var table = []Route{
 	{"GET /v1/chaos/nodes/{name}/{fault}", View, "", "Describes what a POST to the same path would do."},
 
 	{"GET /v1/actors/{kind}", View, "", "Lists or counts the actors of a kind."},
-	{"GET /v1/actors/{kind}?where", ReadState, "", "Lists or counts the actors whose state matches a filter."},
+	{
+		"GET /v1/actors/{kind}?where", ReadState, "",
+		"Lists or counts the actors whose state matches a filter. A list with `order_by` has this rule too.",
+	},
 	{"GET /v1/actors/{kind}?states", ReadState, "", "Lists the actors of a kind with their states."},
 	{"GET /v1/actors/{kind}/{key}", ReadState, "", "Shows an actor's committed state, timers, buckets and pending sends."},
 	{"GET /v1/actors/{kind}/watch", ReadState, "", "Streams the events of all actors of a kind."},
@@ -146,6 +149,10 @@ var table = []Route{
 	{
 		"POST /ringmaster.ActorService/Search", ReadState, "",
 		"Lists or counts actors by key or filter, in either order, and with their states.",
+	},
+	{
+		"POST /ringmaster.ActorService/Page", ReadState, "",
+		"Lists actors like Search, with an order by an index, a first and a last key, an offset and the total.",
 	},
 	{"POST /ringmaster.ActorService/Read", ReadState, "", "Returns the committed state of an actor."},
 	{"POST /ringmaster.ActorService/Watch", ReadState, "", "Streams the events of an actor or a kind."},

@@ -60,6 +60,7 @@ func (s *ActorService) Endpoints(options []connect.HandlerOption) httpio.Endpoin
 		path + "List":    httpio.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
 		path + "Find":    httpio.RPC(connect.NewUnaryHandler(path+"Find", s.find, options...)),
 		path + "Search":  httpio.RPC(connect.NewUnaryHandler(path+"Search", s.search, options...)),
+		path + "Page":    httpio.RPC(connect.NewUnaryHandler(path+"Page", s.page, options...)),
 		path + "Outcome": httpio.RPC(connect.NewUnaryHandler(path+"Outcome", s.outcome, options...)),
 		path + "Watch":   httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"Watch", s.watch, options...))),
 	}
@@ -227,6 +228,17 @@ func (s *ActorService) search(
 	ctx context.Context, req *connect.Request[messages.SearchRequest],
 ) (*connect.Response[messages.SearchResponse], error) {
 	in := req.Msg
+	return s.page(ctx, connect.NewRequest(&messages.PageRequest{
+		Kind: in.GetKind(), Prefix: in.GetPrefix(), Where: in.GetWhere(), After: in.GetAfter(), Limit: in.GetLimit(),
+		Descending: in.GetDescending(), States: in.GetStates(), Count: in.GetCount(), MaxLagMs: in.GetMaxLagMs(),
+	}))
+}
+
+// page serves ringmaster.ActorService.Page.
+func (s *ActorService) page(
+	ctx context.Context, req *connect.Request[messages.PageRequest],
+) (*connect.Response[messages.SearchResponse], error) {
+	in := req.Msg
 	k, err := s.kind(ctx, access.ReadState, actors.ActorID{Kind: in.GetKind()}, "")
 	if err != nil {
 		return nil, err
@@ -238,6 +250,7 @@ func (s *ActorService) search(
 	q := actors.ListQuery{
 		Kind: in.GetKind(), Prefix: in.GetPrefix(), Where: in.GetWhere(), After: in.GetAfter(), Limit: int(limit),
 		Descending: in.GetDescending(), States: in.GetStates(), CountOnly: in.GetCount(),
+		OrderBy: in.GetOrderBy(), First: in.GetFirst(), Last: in.GetLast(), Offset: int(in.GetOffset()), WithTotal: in.GetTotal(),
 	}
 	list, err := s.Questions.List(ctx, in.GetKind(), s.timeout(ctx), func(left time.Duration) (*directory.Listing, error) {
 		return s.Reader.Page(ctx, q, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, left)
@@ -246,7 +259,7 @@ func (s *ActorService) search(
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	out := &messages.SearchResponse{
-		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
+		Actors: list.Actors, Next: list.Next, Count: list.Total, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
 	}
 	if q.States {
 		out.StateType = string(k.Behavior.State().Descriptor().FullName())

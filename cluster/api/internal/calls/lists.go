@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
@@ -34,11 +36,11 @@ type Lists struct {
 	Callers auth.Callers
 }
 
-// listRoute returns the route of a list. Filters and states have rules of their own, because they
+// listRoute returns the route of a list. Filters, orders by an index and states have rules of their own, because they
 // reveal states.
 func listRoute(r *http.Request) string {
 	query := r.URL.Query()
-	if query.Has("where") {
+	if usesIndex(query) {
 		return httpio.RouteFind
 	}
 	if states, _ := boolParameter(query, "states"); states {
@@ -46,6 +48,8 @@ func listRoute(r *http.Request) string {
 	}
 	return httpio.RouteList
 }
+
+func usesIndex(query url.Values) bool { return query.Has("where") || query.Get("order_by") != "" }
 
 func boolParameter(values url.Values, name string) (bool, *httpio.Problem) {
 	text := values.Get(name)
@@ -60,6 +64,18 @@ func boolParameter(values url.Values, name string) (bool, *httpio.Problem) {
 func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Problem) {
 	q = actors.ListQuery{
 		Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: httpio.PageSizeDefault,
+		OrderBy: values.Get("order_by"), First: values.Get("first"), Last: values.Get("last"),
+	}
+	if values.Has("where") && q.Where == "" {
+		// A filter that a program left empty by mistake must not select all actors.
+		return q, httpio.Invalid("%v", index.CheckFilter(q.Where))
+	}
+	if text := values.Get("offset"); text != "" {
+		offset, err := strconv.ParseInt(text, 10, 32)
+		if err != nil || offset < 0 {
+			return q, httpio.Invalid("offset=%.20q is not a number from 0 to %d", text, math.MaxInt32)
+		}
+		q.Offset = int(offset)
 	}
 	if text := values.Get("limit"); text != "" {
 		var err error
@@ -73,18 +89,22 @@ func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Pr
 	case "desc":
 		q.Descending = true
 	default:
-		return q, httpio.Invalid("order=%.20q is neither asc nor desc; the keys, or the index of the filter, decide what is sorted", order)
+		return q, httpio.Invalid("order=%.20q is neither asc nor desc; to sort by indexed fields, name them in order_by", order)
 	}
 	q.CountOnly, p = boolParameter(values, "count")
 	if p == nil {
 		q.States, p = boolParameter(values, "states")
+	}
+	if p == nil {
+		q.WithTotal, p = boolParameter(values, "total")
 	}
 	return q, p
 }
 
 // serve answers GET /v1/actors/{kind}.
 func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) {
-	read, timeout, values, p := ls.Parser.readRequest(r, "prefix", "after", "limit", "count", "where", "partial", "order", "states")
+	read, timeout, values, p := ls.Parser.readRequest(r,
+		"prefix", "first", "last", "where", "order_by", "order", "after", "offset", "limit", "states", "count", "total", "partial")
 	if p != nil {
 		p.Write(w)
 		return
@@ -104,7 +124,7 @@ func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) 
 		switch client := ls.Callers.Of(r.Context()).Identity; {
 		case client.EndUser():
 			return (&ownList{reader: reader, user: client, limits: ls.Callers.Limits, fresh: read, timeout: left}).page(r.Context(), q)
-		case len(values["where"]) > 0:
+		case q.UsesIndex():
 			return reader.Find(r.Context(), q, q.CountOnly, left)
 		}
 		return reader.Page(r.Context(), q, read, left)
@@ -122,7 +142,7 @@ func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, li
 		w.Header().Set(apitypes.HeaderLag, lagText(list.LagMillis))
 	}
 	var lookup apitypes.LookupView
-	if q.Where != "" {
+	if q.UsesIndex() {
 		lookup = apitypes.LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
 	}
 	if q.CountOnly {
@@ -131,11 +151,14 @@ func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, li
 		return
 	}
 	view := apitypes.ListView{Kind: q.Kind, Actors: []apitypes.ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
+	if q.WithTotal {
+		view.Total = &list.Total
+	}
 	for _, a := range list.Actors {
 		listed := apitypes.ListedView{
 			Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion(),
 		}
-		if q.Where != "" {
+		if q.UsesIndex() {
 			listed.IndexedValues = &apitypes.IndexedValues{Values: a.GetValues()}
 		}
 		if q.States {
@@ -159,6 +182,8 @@ func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string
 	switch {
 	case partial && query.Has("where"):
 		return nil, "", httpio.Invalid("a filter needs all partitions; use either where or partial")
+	case partial && usesIndex(query):
+		return nil, "", httpio.Invalid("an order by an index needs all partitions; use either order_by or partial")
 	case len(lost) > 0 && !partial:
 		return nil, "", httpio.ProblemOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: fmt.Sprintf(
 			"no replica is left of %s; list the other actors with --partial (partial=true) and no filter, or see 'ringmaster recover plan'",

@@ -101,25 +101,29 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 	if q.CountOnly && (q.Descending || q.States) {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: "a count has neither an order nor states"}
 	}
+	if _, err := q.Question(); err != nil {
+		return nil, err
+	}
 	ranges := ownRanges(listable(l.user, q), q.Prefix)
 	if q.Descending {
 		slices.Reverse(ranges)
 	}
-	if err := l.admit(ranges); err != nil {
+	if err := l.admit(q, ranges); err != nil {
 		return nil, err
 	}
 	all, stateBytes := &directory.Listing{}, 0
+	ranges, offset, err := l.countRanges(ctx, q, ranges, all)
+	if err != nil {
+		return nil, err
+	}
+	q.Offset = offset
+	q.WithTotal = false
 	for _, r := range ranges {
 		if q.Limit == 0 || stateBytes >= actors.PageBytesMax {
 			all.Next = all.Actors[len(all.Actors)-1].GetKey()
 			break
 		}
-		read := l.readKey
-		if r.isPrefix {
-			read = l.readPrefix
-		}
-		q.Prefix = r.text
-		part, err := read(ctx, q)
+		part, err := l.read(ctx, q, r)
 		if err != nil {
 			return nil, err
 		}
@@ -129,6 +133,7 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 		if all.Next != "" {
 			break
 		}
+		q.Offset = 0
 		q.Limit -= len(part.Actors)
 		for _, a := range part.Actors {
 			stateBytes += len(a.GetState())
@@ -137,7 +142,32 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 	return all, nil
 }
 
-func (l *ownList) admit(ranges []keyRange) error {
+// countRanges counts the keys of as many ranges as the offset and the total need, and adds the total to a listing. It returns the
+// ranges that the offset does not skip, and the offset within the first of them.
+func (l *ownList) countRanges(
+	ctx context.Context, q actors.ListQuery, ranges []keyRange, into *directory.Listing,
+) (rest []keyRange, offset int, err error) {
+	offset = q.Offset
+	for i, r := range ranges {
+		if !q.WithTotal && (offset == 0 || len(rest) > 0) {
+			return append(rest, ranges[i:]...), offset, nil
+		}
+		counted, err := l.read(ctx, actors.ListQuery{Kind: q.Kind, First: q.First, Last: q.Last, CountOnly: true}, r)
+		if err != nil {
+			return nil, 0, err
+		}
+		into.Total += counted.Count
+		into.LagMillis = max(into.LagMillis, counted.LagMillis)
+		if len(rest) == 0 && uint64(offset) >= counted.Count {
+			offset -= int(counted.Count)
+		} else {
+			rest = append(rest, r)
+		}
+	}
+	return rest, offset, nil
+}
+
+func (l *ownList) admit(q actors.ListQuery, ranges []keyRange) error {
 	requests := 0
 	for _, r := range ranges {
 		if r.isPrefix {
@@ -146,15 +176,30 @@ func (l *ownList) admit(ranges []keyRange) error {
 			requests++
 		}
 	}
+	if q.WithTotal || q.Offset > 0 {
+		requests *= 2 // the ranges are counted first
+	}
 	if p := l.limits.AdmitN(l.user, requests); p != nil {
 		return httpio.ErrorOf(httpio.OverloadedReply(p))
 	}
 	return nil
 }
 
+func (l *ownList) read(ctx context.Context, q actors.ListQuery, r keyRange) (*directory.Listing, error) {
+	q.Prefix = r.text
+	if r.isPrefix {
+		return l.readPrefix(ctx, q)
+	}
+	return l.readKey(ctx, q)
+}
+
 // readPrefix reads the keys that continue q.Prefix. The prefix itself is not among them.
 func (l *ownList) readPrefix(ctx context.Context, q actors.ListQuery) (*directory.Listing, error) {
-	if !q.Descending {
+	switch {
+	case q.Offset > 0:
+		// An offset excludes After. Keys have no zero byte, so this is the lowest key that continues the prefix.
+		q.First = max(q.First, q.Prefix+"\x01")
+	case !q.Descending:
 		q.After = max(q.After, q.Prefix)
 	}
 	list, err := l.reader.Page(ctx, q, l.fresh, l.timeout)
@@ -168,6 +213,9 @@ func (l *ownList) readPrefix(ctx context.Context, q actors.ListQuery) (*director
 func (l *ownList) readKey(ctx context.Context, q actors.ListQuery) (*directory.Listing, error) {
 	key, found := q.Prefix, &directory.Listing{}
 	if q.After != "" && (key == q.After || key < q.After != q.Descending) {
+		return found, nil
+	}
+	if key < q.First || (q.Last != "" && key > q.Last) {
 		return found, nil
 	}
 	reader := skipping(l.reader, func(partition uint64) bool { return partition != ring.Partition(q.Kind, key, l.reader.Partitions()) })
