@@ -20,7 +20,7 @@ func TestListedStatesStayText(t *testing.T) {
 	var p term.Page
 	listText(&p, &apitypes.ListView{Actors: []apitypes.ListedView{
 		{Key: "a", ListedState: &apitypes.ListedState{State: []byte("{\"note\":\"\u009b31m\"}"), Outdated: true}},
-	}})
+	}}, 0)
 	if got := p.String(); strings.Contains(got, "\u009b") ||
 		!strings.Contains(got, `{"note":`) || !strings.Contains(got, "1 state of an older") {
 		t.Errorf("got %q", got)
