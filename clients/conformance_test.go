@@ -28,6 +28,7 @@ type cases struct {
 	Shutdowns []shutdownCase
 	Gateways  []response
 	Values    []valueCase
+	Lists     []listCase
 	Failures  []struct {
 		Order, Code string
 		Attempts    int
@@ -94,6 +95,7 @@ func (s *stage) testConformance(t *testing.T) {
 			s := &suite{s, all, d, c}
 			t.Run("outcomes", s.testOutcomes)
 			t.Run("requests", s.testRequests)
+			t.Run("lists", s.testLists)
 			t.Run("shutdowns", s.testShutdowns)
 		})
 	}

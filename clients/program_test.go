@@ -40,6 +40,7 @@ func TestMain(m *testing.M) {
 func scriptBehaviors() []*actors.Behavior {
 	return []*actors.Behavior{
 		counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior(), roomBehavior(),
+		bookBehavior(),
 	}
 }
 
@@ -118,6 +119,18 @@ func storeBehavior() *actors.Behavior {
 		actors.Read(storeGet, func(v actors.View[kinds], _ *emptypb.Empty) (kinds, error) { return v.State, nil }),
 		actors.Read(double, func(v actors.View[kinds], _ *emptypb.Empty) (*wrapperspb.DoubleValue, error) {
 			return wrapperspb.Double(v.State.GetPlainDouble()), nil
+		}),
+	)
+}
+
+var bookSet = actors.NewCommand[leaf, *emptypb.Empty]("book", "Set")
+
+// bookBehavior has the actors that the conformance suite lists.
+func bookBehavior() *actors.Behavior {
+	return actors.Define("book", actors.Index("number"), actors.Index("text", "number"),
+		actors.On(bookSet, func(tx *actors.Tx[leaf], value leaf) (*emptypb.Empty, error) {
+			proto.Merge(tx.State, value)
+			return nil, nil
 		}),
 	)
 }

@@ -4,7 +4,7 @@ The package is not named ringmaster, because protoc generates a package of that 
 """
 
 from ._attempt import Attempt, Canceled, PermanentError
-from ._client import Client, Listed
+from ._client import Client, Listed, Page
 from ._error import Outcome, Rejection, RingmasterError
 from ._live import Live
 from ._member import Member, Received
@@ -13,6 +13,7 @@ from ._tokens import Broadcast, Command, Kind, Presence, Query, Read, Signal, Ta
 from ._worker import Worker
 
 __all__ = [
-    "Attempt", "Broadcast", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Member", "Outcome", "PermanentError",
-    "Presence", "Query", "Read", "Received", "Rejection", "RingmasterError", "Run", "RunStatus", "Signal", "Task", "Worker", "Workflow",
+    "Attempt", "Broadcast", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Member", "Outcome", "Page",
+    "PermanentError", "Presence", "Query", "Read", "Received", "Rejection", "RingmasterError", "Run", "RunStatus", "Signal", "Task",
+    "Worker", "Workflow",
 ]

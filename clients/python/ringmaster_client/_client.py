@@ -23,6 +23,9 @@ Request = TypeVar("Request")
 Reply = TypeVar("Reply")
 State = TypeVar("State")
 
+# Leaves room for the other headers within a node's limit. Beyond that limit, a node refuses a request without naming the filter.
+_QUERY_LENGTH_MAX = 60 << 10
+
 
 @dataclasses.dataclass(frozen=True)
 class Listed(Generic[State]):
@@ -31,6 +34,15 @@ class Listed(Generic[State]):
     key: str
     version: int
     state: State | None
+
+
+@dataclasses.dataclass(frozen=True)
+class Page(Generic[State]):
+    """One page of a list. next is the after of the next page, and empty only on the last one. total is None unless it was requested."""
+
+    actors: Sequence[Listed[State]]
+    next: str
+    total: int | None
 
 
 class Client:
@@ -100,18 +112,47 @@ class Client:
         return [decode(read.query.types[1], result["reply"]) for read, result in zip(reads, results)]
 
     def list(
-        self, kind: Kind[State], *, prefix: str = "", where: str | None = None, descending: bool = False, states: bool = False,
-        timeout: float | None = None,
+        self, kind: Kind[State], *, prefix: str = "", first: str = "", last: str = "", where: str | None = None, order_by: str = "",
+        descending: bool = False, states: bool = False, offset: int = 0, timeout: float | None = None,
     ) -> Iterator[Listed[State]]:
-        """Yields the stored actors whose keys have a prefix, or whose states match a filter. End users get only their own."""
-        query = {"prefix": prefix, "order": "desc" if descending else "asc", "states": str(states).lower()}
+        """Yields the stored actors of all pages, with the options of page. The timeout applies to each page."""
+        read = functools.partial(
+            self.page, kind, prefix=prefix, first=first, last=last, where=where, order_by=order_by, descending=descending, states=states,
+            timeout=timeout,
+        )
+        page = read(offset=offset)
+        yield from page.actors
+        while page.next:
+            page = read(after=page.next)
+            yield from page.actors
+
+    def page(
+        self, kind: Kind[State], *, prefix: str = "", first: str = "", last: str = "", where: str | None = None, order_by: str = "",
+        descending: bool = False, states: bool = False, offset: int = 0, after: str = "", limit: int = 100, total: bool = False,
+        timeout: float | None = None,
+    ) -> Page[State]:
+        """Returns one page of the stored actors, with up to 1,000 of them. End users get only their own.
+
+        prefix, first and last select keys; first is the lowest and last the highest, also in descending order.
+        Instead, where can filter by indexed fields, and order_by can sort by them, such as "status,placed".
+        The page starts at an offset, or after the next of the previous page. With total, it also counts the actors on all pages.
+        """
+        optional = {
+            "prefix": prefix, "first": first, "last": last, "order_by": order_by, "order": descending and "desc",
+            "states": states and "true", "offset": offset, "after": after, "total": total and "true",
+        }
+        # Older nodes reject some parameters, even with their default values.
+        parameters = {name: value for name, value in optional.items() if value} | {"limit": limit}
         if where is not None:
-            query["where"] = where
-        while query.get("after") != "":
-            page = self._transport.request(f"/v1/actors/{kind.kind}?{urlencode(query)}", None, timeout)
-            for actor in page["actors"]:
-                yield Listed(actor["key"], actor["version"], decode(kind.types[0], actor.get("state")))
-            query["after"] = page["next"]
+            parameters["where"] = where
+        with validating():
+            query = urlencode(parameters)
+            if len(query) > _QUERY_LENGTH_MAX:
+                raise ValueError(
+                    f"the filter and options take {len(query)} bytes in the URL, and the limit is {_QUERY_LENGTH_MAX}; use fewer values")
+        page = self._transport.request(f"/v1/actors/{kind.kind}?{query}", None, timeout)
+        actors = [Listed(actor["key"], actor["version"], decode(kind.types[0], actor.get("state"))) for actor in page["actors"]]
+        return Page(actors, page["next"], page.get("total"))
 
     def close(self) -> None:
         """Closes the idle connections, and those of calls in flight when they end. Calls, live queries and memberships continue."""

@@ -1,5 +1,5 @@
 // The values of cases.yaml, and the client's part of the driver, for Node.js and browsers.
-import { connect, type Options, type Presence, type RingmasterError } from "@ringmaster/client";
+import { connect, type Options, type PageOptions, type Presence, type RingmasterError } from "@ringmaster/client";
 import { api } from "../api.js";
 
 const { buffer } = Uint8Array.of(0, 255, 62);
@@ -53,9 +53,28 @@ export const values: Record<string, object> = {
 
 type Call = { url: string; token: string; key: string; value: string };
 type Load = { nodes: string[]; token: string; prefix: string; callers: number; timeout: number };
+type List = { url: string; token: string; all: boolean; options: PageOptions };
 
-export function drive(control: string, { calls, load }: { calls: Call[]; load?: Load }) {
+export function drive(control: string, { calls, load, lists }: { calls: Call[]; load?: Load; lists?: string }) {
+  if (lists) return makeLists(`${control}/${lists}`);
   return load ? makeLoad(control, load) : makeCalls(calls);
+}
+
+async function makeLists(url: string) {
+  const lists = (await (await fetch(url)).json()) as List[];
+  return Promise.all(lists.map((list) => makeList(list).catch(({ code, message }: RingmasterError) => ({ code, message }))));
+}
+
+async function makeList({ url, token, all, options }: List) {
+  const client = connect(api, { nodes: [url], token, timeout: 120_000 });
+  if (all) {
+    const keys = [];
+    for await (const { key } of client.list("book", options)) keys.push(key);
+    return { keys };
+  }
+  const { actors, next, total } = await client.page("book", options);
+  const numbers = actors.flatMap(({ state }) => (state ? [Number(state.number)] : []));
+  return { keys: actors.map(({ key }) => key), numbers, next, total };
 }
 
 function resultOf(call: Promise<unknown>) {

@@ -81,6 +81,28 @@ values:
   - {name: pending message, except: [Go]}
   - {name: too large, request: true}
 
+# There are 130 books, b000 to b129. Book i has the number 129 - i, and as its text the UUID that ends in i modulo 10. In a filter,
+# "$1000" stands for that many UUIDs, from the one that ends in 8 on. A client reads one page, or with "all" the whole list.
+# keys has the first and the last key, and count the number of actors that it gets.
+lists:
+  - {name: default page, keys: [b000, b099], count: 100, more: true}
+  - {name: range of keys, options: {first: b010, last: b012}, keys: [b010, b012], count: 3}
+  - {name: range backward, options: {first: b010, last: b012, descending: true}, keys: [b012, b010], count: 3}
+  - {name: order, options: {orderBy: number, limit: 2, states: true}, keys: [b129, b128], count: 2, more: true}
+  - {name: third page, options: {orderBy: number, offset: 4, limit: 2, total: true}, keys: [b125, b124], count: 2, more: true, total: 130}
+  - {name: total after a cursor, options: {prefix: b1, after: b127, total: true}, keys: [b128, b129], count: 2, total: 30}
+  - {name: offset beyond the end, options: {offset: 130, total: true}, total: 130}
+  - {name: total of nothing, options: {prefix: c, total: true}, total: 0}
+  - {name: offset of all pages, all: true, options: {offset: 5}, keys: [b005, b129], count: 125}
+  - {name: order of all pages, all: true, options: {orderBy: number, offset: 5}, keys: [b124, b000], count: 125}
+  - {name: many values, options: {where: text in ($1000), orderBy: number, total: true}, keys: [b129, b008], count: 26, total: 26}
+  - {name: too many values, options: {where: text in ($1001)}, error: more than 1000 values}
+  - {name: long filter, options: {where: text in ($1250)}, error: the filter has}
+  - {name: very long filter, options: {where: text in ($3000)}, error: the filter and options take, except: [Go]}
+  - {name: order without an index, options: {orderBy: "number,text"}, error: no index fits the order}
+  - {name: offset and cursor, options: {offset: 1, after: b001}, error: an offset cannot be combined}
+  - {name: negative offset, options: {offset: -1}, error: offset}
+
 # Each attempt of a task fails as its order says. The task has three attempts.
 failures:
   - {order: error, attempts: 3, code: failed}

@@ -105,6 +105,19 @@ def make_load(nodes: list[str], token: str, prefix: str, callers: int, timeout: 
     return results
 
 
+def make_list(url: str, token: str, all: bool, options: dict[str, Any]) -> dict[str, object]:
+    options = {name.replace("orderBy", "order_by"): value for name, value in options.items()}
+    with Client([url], token=token, timeout=120) as client:
+        try:
+            if all:
+                return {"keys": [actor.key for actor in client.list(api.book.kind, **options)]}
+            page = client.page(api.book.kind, **options)
+        except RingmasterError as error:
+            return {"code": error.code, "message": error.message}
+    numbers = [actor.state.number for actor in page.actors if actor.state]
+    return {"keys": [actor.key for actor in page.actors], "numbers": numbers, "next": page.next, "total": page.total}
+
+
 def next_order(attempt: Attempt[int]) -> str:
     with urlopen(f"{os.environ['CONTROL']}/order/{attempt.number}/{os.getpid()}/{attempt.key}") as response:
         return str(response.read().decode())
@@ -140,7 +153,11 @@ async def obey_async(request: api.StateKinds, attempt: Attempt[int]) -> api.Stat
 role, argument = sys.argv[1:]
 if role == "client":
     orders = json.loads(argument)
-    print(json.dumps(make_load(**orders["load"]) if "load" in orders else [make_call(**call) for call in orders["calls"]]))
+    if "lists" in orders:
+        with open(orders["lists"]) as file:
+            print(json.dumps([make_list(**order) for order in json.load(file)]))
+    else:
+        print(json.dumps(make_load(**orders["load"]) if "load" in orders else [make_call(**call) for call in orders["calls"]]))
 else:
     worker = Worker(os.environ["WORKER_SECRET"])
     for task in (api.probe.remote_task, api.probe.remote_limited_task):

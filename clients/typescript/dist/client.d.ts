@@ -7,11 +7,35 @@ import type { Api, Part } from "./types.js";
 export interface ListOptions extends RequestOptions {
     /** The start of their keys. */
     prefix?: string | undefined;
-    /** A filter for an index, such as `status = STATUS_OPEN`. It excludes a prefix. */
+    /** The lowest and the highest key, both included, also in descending order. */
+    first?: string | undefined;
+    last?: string | undefined;
+    /** A filter for an index, such as `status = STATUS_OPEN`. It excludes `prefix`, `first` and `last`. */
     where?: string | undefined;
+    /** Sorts by indexed fields, such as `status,placed`. It needs no filter, and excludes the same options. */
+    orderBy?: string | undefined;
+    /** Skips this many actors. */
+    offset?: number | undefined;
     descending?: boolean | undefined;
     /** Includes the states, which needs the permission to read them. */
     states?: boolean | undefined;
+}
+/** Selects one page of a list. */
+export interface PageOptions extends ListOptions {
+    /** The most actors on the page: 100 by default, and up to 1,000. */
+    limit?: number | undefined;
+    /** The `next` of the previous page. It excludes an offset. */
+    after?: string | undefined;
+    /** Also counts the actors on all pages. */
+    total?: boolean | undefined;
+}
+/** One page of a list. */
+export interface Page<State> {
+    actors: Listed<State>[];
+    /** The `after` of the next page. Only the last page has an empty one; others may also be shorter than their limit. */
+    next: string;
+    /** The number of actors on all pages, with the option `total`. */
+    total?: number | undefined;
 }
 /** An actor in a list. */
 export interface Listed<State> {
@@ -37,7 +61,9 @@ export declare class Client<Kinds> {
     /** Returns a run of a workflow, whether or not it has started. */
     workflow<Name extends With<Kinds, "input">>(kind: Name, id: string): Run<Kinds[Name]>;
     /** Yields the stored actors of a kind. End users get their own, and no others. */
-    list<Name extends keyof Kinds & string>(kind: Name, { prefix, where, descending, states, ...options }?: ListOptions): AsyncGenerator<Listed<Part<Kinds[Name], "state", unknown>>, void>;
+    list<Name extends keyof Kinds & string>(kind: Name, options?: ListOptions): AsyncGenerator<Listed<Part<Kinds[Name], "state", unknown>>, void>;
+    /** Returns one page of a list, and with `total` also the number of actors on all pages. */
+    page<Name extends keyof Kinds & string>(kind: Name, { prefix, first, last, where, orderBy, descending, states, offset, limit, after, total, ...options }?: PageOptions): Promise<Page<Part<Kinds[Name], "state", unknown>>>;
     /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */
     readTogether<const Queries extends readonly Query<unknown>[]>(queries: Queries, options?: RequestOptions): Promise<{
         -readonly [I in keyof Queries]: Queries[I] extends Query<infer Reply> ? Reply : never;

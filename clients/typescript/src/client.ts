@@ -12,12 +12,41 @@ import type { Api, Part } from "./types.js";
 export interface ListOptions extends RequestOptions {
   /** The start of their keys. */
   prefix?: string | undefined;
-  /** A filter for an index, such as `status = STATUS_OPEN`. It excludes a prefix. */
+  /** The lowest and the highest key, both included, also in descending order. */
+  first?: string | undefined;
+  last?: string | undefined;
+  /** A filter for an index, such as `status = STATUS_OPEN`. It excludes `prefix`, `first` and `last`. */
   where?: string | undefined;
+  /** Sorts by indexed fields, such as `status,placed`. It needs no filter, and excludes the same options. */
+  orderBy?: string | undefined;
+  /** Skips this many actors. */
+  offset?: number | undefined;
   descending?: boolean | undefined;
   /** Includes the states, which needs the permission to read them. */
   states?: boolean | undefined;
 }
+
+/** Selects one page of a list. */
+export interface PageOptions extends ListOptions {
+  /** The most actors on the page: 100 by default, and up to 1,000. */
+  limit?: number | undefined;
+  /** The `next` of the previous page. It excludes an offset. */
+  after?: string | undefined;
+  /** Also counts the actors on all pages. */
+  total?: boolean | undefined;
+}
+
+/** One page of a list. */
+export interface Page<State> {
+  actors: Listed<State>[];
+  /** The `after` of the next page. Only the last page has an empty one; others may also be shorter than their limit. */
+  next: string;
+  /** The number of actors on all pages, with the option `total`. */
+  total?: number | undefined;
+}
+
+/** Leaves room for the other headers within a node's limit. Beyond that limit, HTTP/2 would only break the connection. */
+const queryLengthMax = 60 * 1024;
 
 /** An actor in a list. */
 export interface Listed<State> {
@@ -70,20 +99,38 @@ export class Client<Kinds> {
   /** Yields the stored actors of a kind. End users get their own, and no others. */
   async *list<Name extends keyof Kinds & string>(
     kind: Name,
-    { prefix, where, descending, states, ...options }: ListOptions = {},
+    options: ListOptions = {},
   ): AsyncGenerator<Listed<Part<Kinds[Name], "state", unknown>>, void> {
+    let page = await this.page(kind, options);
+    yield* page.actors;
+    while (page.next) {
+      page = await this.page(kind, { ...options, offset: 0, after: page.next });
+      yield* page.actors;
+    }
+  }
+
+  /** Returns one page of a list, and with `total` also the number of actors on all pages. */
+  async page<Name extends keyof Kinds & string>(
+    kind: Name,
+    { prefix, first, last, where, orderBy, descending, states, offset, limit, after, total, ...options }: PageOptions = {},
+  ): Promise<Page<Part<Kinds[Name], "state", unknown>>> {
     const { api, transport } = this.#session;
     const query = new URLSearchParams({
-      ...(prefix && { prefix }),
       ...(where !== undefined && { where }),
-      ...(descending && { order: "desc" }),
-      ...(states && { states: "true" }),
+      ...(limit !== undefined && { limit: `${limit}` }),
+      ...(offset !== undefined && offset !== 0 && { offset: `${offset}` }),
     });
-    do {
-      const page = await transport.request<{ actors: Listed<unknown>[]; next: string }>(`/v1/actors/${kind}?${query}`, options);
-      for (const { key, version, state } of page.actors) yield { key, version, state: decode(api, api.kinds[kind]?.state, state) };
-      query.set("after", page.next);
-    } while (query.get("after"));
+    // Older nodes reject some parameters, even with their default values.
+    const optional = { prefix, first, last, order_by: orderBy, order: descending && "desc", states, after, total };
+    for (const [name, value] of Object.entries(optional)) if (value) query.set(name, `${value}`);
+    const { length } = `${query}`;
+    if (length > queryLengthMax) {
+      const message = `the filter and options take ${length} bytes in the URL, and the limit is ${queryLengthMax}; use fewer values`;
+      throw new RingmasterError({ code: "invalid", message });
+    }
+    const page = await transport.request<Page<unknown>>(`/v1/actors/${kind}?${query}`, options);
+    const actors = page.actors.map(({ key, version, state }) => ({ key, version, state: decode(api, api.kinds[kind]?.state, state) }));
+    return { actors: actors as never, next: page.next, total: page.total };
   }
 
   /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */

@@ -9,6 +9,8 @@ const live_js_1 = require("./live.js");
 const membership_js_1 = require("./membership.js");
 const run_js_1 = require("./run.js");
 const transport_js_1 = require("./transport.js");
+/** Leaves room for the other headers within a node's limit. Beyond that limit, HTTP/2 would only break the connection. */
+const queryLengthMax = 60 * 1024;
 /** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
 class Client {
     #session;
@@ -45,20 +47,35 @@ class Client {
         return new run_js_1.Run(this.#session, kind, id);
     }
     /** Yields the stored actors of a kind. End users get their own, and no others. */
-    async *list(kind, { prefix, where, descending, states, ...options } = {}) {
+    async *list(kind, options = {}) {
+        let page = await this.page(kind, options);
+        yield* page.actors;
+        while (page.next) {
+            page = await this.page(kind, { ...options, offset: 0, after: page.next });
+            yield* page.actors;
+        }
+    }
+    /** Returns one page of a list, and with `total` also the number of actors on all pages. */
+    async page(kind, { prefix, first, last, where, orderBy, descending, states, offset, limit, after, total, ...options } = {}) {
         const { api, transport } = this.#session;
         const query = new URLSearchParams({
-            ...(prefix && { prefix }),
             ...(where !== undefined && { where }),
-            ...(descending && { order: "desc" }),
-            ...(states && { states: "true" }),
+            ...(limit !== undefined && { limit: `${limit}` }),
+            ...(offset !== undefined && offset !== 0 && { offset: `${offset}` }),
         });
-        do {
-            const page = await transport.request(`/v1/actors/${kind}?${query}`, options);
-            for (const { key, version, state } of page.actors)
-                yield { key, version, state: (0, convert_js_1.decode)(api, api.kinds[kind]?.state, state) };
-            query.set("after", page.next);
-        } while (query.get("after"));
+        // Older nodes reject some parameters, even with their default values.
+        const optional = { prefix, first, last, order_by: orderBy, order: descending && "desc", states, after, total };
+        for (const [name, value] of Object.entries(optional))
+            if (value)
+                query.set(name, `${value}`);
+        const { length } = `${query}`;
+        if (length > queryLengthMax) {
+            const message = `the filter and options take ${length} bytes in the URL, and the limit is ${queryLengthMax}; use fewer values`;
+            throw new error_js_1.RingmasterError({ code: "invalid", message });
+        }
+        const page = await transport.request(`/v1/actors/${kind}?${query}`, options);
+        const actors = page.actors.map(({ key, version, state }) => ({ key, version, state: (0, convert_js_1.decode)(api, api.kinds[kind]?.state, state) }));
+        return { actors: actors, next: page.next, total: page.total };
     }
     /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */
     async readTogether(queries, options) {

@@ -1,6 +1,6 @@
 export type { CallOptions } from "./actor.js";
 export { Actor } from "./actor.js";
-export type { Listed, ListOptions } from "./client.js";
+export type { Listed, ListOptions, Page, PageOptions } from "./client.js";
 export { Client, connect } from "./client.js";
 export type { LiveState } from "./entry.js";
 export type { Outcome } from "./error.js";
