@@ -13,8 +13,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // This file reads a cluster's data in every way, and checks the law "copies agree".
@@ -162,6 +164,7 @@ func (l *life) checkCopies(c actors.Directory, exports map[string]table) {
 	if l.site.deployed.release.Number%2 == 1 {
 		l.checkList(accounts, actors.ListQuery{Kind: app.Accounts, Where: "balance < 1000000000"}, listStates[*pb.Account](c))
 	}
+	l.checkListOptions(c, accounts)
 	l.checkQueries(c, accounts)
 }
 
@@ -182,7 +185,7 @@ func listStates[S proto.Message](c actors.Directory) lister {
 }
 
 func (l *life) checkList(want table, q actors.ListQuery, list lister) {
-	name := fmt.Sprintf("the list of %s where %q", q.Kind, q.Where)
+	name := fmt.Sprintf("the list of %s where %.40q, ordered by %q", q.Kind, q.Where, q.OrderBy)
 	listed := table{}
 	l.await(name, func() error {
 		for {
@@ -194,6 +197,40 @@ func (l *life) checkList(want table, q actors.ListQuery, list lister) {
 		}
 	})
 	l.must(want.compare("copies agree: "+name, listed))
+}
+
+// checkListOptions lists the accounts with an order, many values, a range of keys, an offset and a total.
+func (l *life) checkListOptions(c actors.Directory, accounts table) {
+	list := listStates[*pb.Account](c)
+	l.checkList(accounts, actors.ListQuery{Kind: app.Accounts, OrderBy: "branch", Descending: true}, list)
+	branches := make([]int, index.RangesMax)
+	for i := range branches {
+		branches[i] = i
+	}
+	where, err := actors.Where("branch in ?", branches)
+	l.must(err)
+	l.checkList(accounts, actors.ListQuery{Kind: app.Accounts, Where: where}, list)
+
+	var keys []string
+	for key := range accounts {
+		keys = append(keys, key.actor)
+	}
+	slices.Sort(keys)
+	keys = keys[len(keys)/4 : len(keys)-len(keys)/4]
+	if len(keys) == 0 {
+		return
+	}
+	q := actors.ListQuery{Kind: app.Accounts, First: keys[0], Last: keys[len(keys)-1], Offset: len(keys) / 2, Limit: 20, WithTotal: true}
+	var page *actors.ListPage
+	l.await("a numbered page of accounts", func() (err error) {
+		page, err = c.ListActors(l.ctx, q)
+		return err
+	})
+	want := keys[q.Offset:min(q.Offset+q.Limit, len(keys))]
+	same := slices.EqualFunc(page.Actors, want, func(a *messages.ListedActor, key string) bool { return a.GetKey() == key })
+	if !same || page.Total != uint64(len(keys)) {
+		l.must(fmt.Errorf("copies agree: %+v has %v of %d, but an export has %q of %d", q, page.Actors, page.Total, want, len(keys)))
+	}
 }
 
 // checkQueries asks the masters and other replicas for some of the accounts.
