@@ -21,12 +21,12 @@ import (
 const books = 130
 
 type listCase struct {
-	Name, Error  string
-	Options      listOptions
-	All, More    bool
-	Keys, Except []string
-	Count        int
-	Total        *uint64
+	Name, Error, Code string
+	Options           listOptions
+	All, More         bool
+	Keys, Except      []string
+	Count             int
+	Total             *uint64
 }
 
 type listOptions struct {
@@ -104,7 +104,7 @@ func (s *suite) testLists(t *testing.T) {
 
 func (c listCase) check(t *testing.T, got listResult) {
 	if c.Error != "" || got.Code != "" {
-		if c.Error == "" || got.Code != "invalid" || !strings.Contains(got.Message, c.Error) {
+		if c.Error == "" || got.Code != cmp.Or(c.Code, "invalid") || !strings.Contains(got.Message, c.Error) {
 			t.Errorf("got %+v, want the error %q", got, c.Error)
 		}
 		return

@@ -107,13 +107,16 @@ func compareListErrors(t *testing.T, world *actorstest.World, listers map[string
 		q.Kind, q.Limit = "profile", 10
 		_, err := world.ListActors(t.Context(), q)
 		want, ok := errors.AsType[*actors.Error](err)
-		if !ok || want.Code != actors.CodeInvalid {
-			t.Fatalf("%+.100v: actorstest returns %v", q, err)
+		if !ok {
+			t.Fatalf("%.300s: actorstest returns %v", fmt.Sprint(q), err)
 		}
 		for name, list := range listers {
 			_, err := list(within(t, patience), q)
-			if got := fmt.Sprint(err); !strings.Contains(got, want.Message) || !strings.Contains(got, "invalid") {
-				t.Errorf("%s, %+.100v:\ngot  %v\nwant %v", name, q, err, want)
+			got := fmt.Sprint(err)
+			// Over HTTP and gRPC, the text starts with the code.
+			sameCode := actors.CodeOf(err) == want.Code || strings.HasPrefix(got, actors.CodeName(want.Code))
+			if !sameCode || !strings.Contains(got, want.Message) {
+				t.Errorf("%s, %.300s:\ngot  %v\nwant %v", name, fmt.Sprint(q), err, want)
 			}
 		}
 	}

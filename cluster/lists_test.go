@@ -142,7 +142,7 @@ func comparePages(t *testing.T, world *actorstest.World, listers map[string]list
 			got, err := list(within(t, patience), q)
 			if err != nil || got.Next != want.Next || got.Total != want.Total ||
 				!slices.EqualFunc(got.Actors, want.Actors, func(a, b *messages.ListedActor) bool { return proto.Equal(a, b) }) {
-				t.Fatalf("%s, %+.200v:\ngot  %.2000s, %v\nwant %.2000s", name, q, fmt.Sprint(got), err, fmt.Sprint(want))
+				t.Fatalf("%s, %.300s:\ngot  %.2000s, %v\nwant %.2000s", name, fmt.Sprintf("%+v", q), fmt.Sprint(got), err, fmt.Sprint(want))
 			}
 		}
 		q.After, q.Offset, pages = want.Next, 0, pages+1

@@ -67,12 +67,12 @@ func TestActorsListOptions(t *testing.T) {
 		"member --total --count":         "leave out --count",
 		"--offset 1":                     "give a kind",
 		"--order-by age":                 "need a kind",
-		"member --order-by visits":       "no index fits the order visits",
 		"member --first b --last a":      "sorts after the last key",
 		"member --order-by age --last a": "cannot select keys",
 	} {
 		expect(cmd.ExitUsage, want, strings.Fields(args)...)
 	}
+	expect(cmd.ExitNotFound, "no index fits the order visits", "member", "--order-by", "visits")
 	uuids := func(n int) string {
 		return "country in (" + strings.Repeat(`"123e4567-e89b-42d3-a456-426614174000", `, n-1) + `"")`
 	}

@@ -83,7 +83,7 @@ values:
 
 # There are 130 books, b000 to b129. Book i has the number 129 - i, and as its text the UUID that ends in i modulo 10. In a filter,
 # "$1000" stands for that many UUIDs, from the one that ends in 8 on. A client reads one page, or with "all" the whole list.
-# keys has the first and the last key, and count the number of actors that it gets.
+# keys has the first and the last key, and count the number of actors that it gets. The code of an error is invalid by default.
 lists:
   - {name: default page, keys: [b000, b099], count: 100, more: true}
   - {name: range of keys, options: {first: b010, last: b012}, keys: [b010, b012], count: 3}
@@ -99,7 +99,7 @@ lists:
   - {name: too many values, options: {where: text in ($1001)}, error: more than 1000 values}
   - {name: long filter, options: {where: text in ($1250)}, error: the filter has}
   - {name: very long filter, options: {where: text in ($3000)}, error: the filter and options take, except: [Go]}
-  - {name: order without an index, options: {orderBy: "number,text"}, error: no index fits the order}
+  - {name: order without an index, options: {orderBy: "number,text"}, error: no index fits the order, code: not_found}
   - {name: offset and cursor, options: {offset: 1, after: b001}, error: an offset cannot be combined}
   - {name: negative offset, options: {offset: -1}, error: offset}
 
