@@ -116,15 +116,16 @@ class Client:
         descending: bool = False, states: bool = False, offset: int = 0, timeout: float | None = None,
     ) -> Iterator[Listed[State]]:
         """Yields the stored actors of all pages, with the options of page. The timeout applies to each page."""
-        read = functools.partial(
-            self.page, kind, prefix=prefix, first=first, last=last, where=where, order_by=order_by, descending=descending, states=states,
-            timeout=timeout,
-        )
-        page = read(offset=offset)
-        yield from page.actors
-        while page.next:
-            page = read(after=page.next)
+        after = ""
+        while True:
+            page = self.page(
+                kind, prefix=prefix, first=first, last=last, where=where, order_by=order_by, descending=descending, states=states,
+                offset=offset, after=after, timeout=timeout,
+            )
             yield from page.actors
+            if not page.next:
+                return
+            offset, after = 0, page.next
 
     def page(
         self, kind: Kind[State], *, prefix: str = "", first: str = "", last: str = "", where: str | None = None, order_by: str = "",
@@ -151,7 +152,9 @@ class Client:
                 raise ValueError(
                     f"the filter and options take {len(query)} bytes in the URL, and the limit is {_QUERY_LENGTH_MAX}; use fewer values")
         page = self._transport.request(f"/v1/actors/{kind.kind}?{query}", None, timeout)
-        actors = [Listed(actor["key"], actor["version"], decode(kind.types[0], actor.get("state"))) for actor in page["actors"]]
+        actors: list[Listed[State]] = [
+            Listed(actor["key"], actor["version"], decode(kind.types[0], actor.get("state"))) for actor in page["actors"]
+        ]
         return Page(actors, page["next"], page.get("total"))
 
     def close(self) -> None:
