@@ -1,4 +1,4 @@
-// Recipes runs the kinds of five recipes in docs/recipes. Its model, tool and database are fakes, so it needs no other service.
+// Recipes runs the kinds of seven recipes in docs/recipes. Its model, tool and database are fakes, so it needs no other service.
 package main
 
 import (
@@ -9,6 +9,8 @@ import (
 
 func main() {
 	cmd.Program{Behaviors: []*actors.Behavior{
+		kinds.Member(), kinds.Username(),
+		kinds.Favorite(),
 		kinds.Queue(),
 		kinds.Author(), kinds.Timeline(),
 		kinds.Supplier(), kinds.Comparison(),

@@ -967,6 +967,204 @@ func (x *TakeReply) GetItem() *Item {
 	return nil
 }
 
+// Favorite is the state of one user's liking for one article.
+type Favorite struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Article       string                 `protobuf:"bytes,2,opt,name=article,proto3" json:"article,omitempty"`
+	Liked         *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=liked,proto3" json:"liked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Favorite) Reset() {
+	*x = Favorite{}
+	mi := &file_recipes_recipes_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Favorite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Favorite) ProtoMessage() {}
+
+func (x *Favorite) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Favorite.ProtoReflect.Descriptor instead.
+func (*Favorite) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *Favorite) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Favorite) GetArticle() string {
+	if x != nil {
+		return x.Article
+	}
+	return ""
+}
+
+func (x *Favorite) GetLiked() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Liked
+	}
+	return nil
+}
+
+// Member is the state of a member, and its reply.
+type Member struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// No other member has this name. It is empty until the member has chosen one.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Member) Reset() {
+	*x = Member{}
+	mi := &file_recipes_recipes_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Member) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Member) ProtoMessage() {}
+
+func (x *Member) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Member.ProtoReflect.Descriptor instead.
+func (*Member) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Member) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+// SetNameRequest gives a member a name, or replaces it.
+type SetNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetNameRequest) Reset() {
+	*x = SetNameRequest{}
+	mi := &file_recipes_recipes_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetNameRequest) ProtoMessage() {}
+
+func (x *SetNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetNameRequest.ProtoReflect.Descriptor instead.
+func (*SetNameRequest) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *SetNameRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+// Username is the state of a name, which is the actor's key.
+type Username struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key of the member who has the name. It is empty if the name is free.
+	Owner         string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Username) Reset() {
+	*x = Username{}
+	mi := &file_recipes_recipes_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Username) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Username) ProtoMessage() {}
+
+func (x *Username) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Username.ProtoReflect.Descriptor instead.
+func (*Username) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Username) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
 var File_recipes_recipes_proto protoreflect.FileDescriptor
 
 const file_recipes_recipes_proto_rawDesc = "" +
@@ -1024,7 +1222,17 @@ const file_recipes_recipes_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
 	"\bpriority\x18\x02 \x01(\rR\bpriority\".\n" +
 	"\tTakeReply\x12!\n" +
-	"\x04item\x18\x01 \x01(\v2\r.recipes.ItemR\x04itemB@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
+	"\x04item\x18\x01 \x01(\v2\r.recipes.ItemR\x04item\"j\n" +
+	"\bFavorite\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x18\n" +
+	"\aarticle\x18\x02 \x01(\tR\aarticle\x120\n" +
+	"\x05liked\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05liked\"\x1c\n" +
+	"\x06Member\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"$\n" +
+	"\x0eSetNameRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\" \n" +
+	"\bUsername\x12\x14\n" +
+	"\x05owner\x18\x01 \x01(\tR\x05ownerB@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
 
 var (
 	file_recipes_recipes_proto_rawDescOnce sync.Once
@@ -1038,7 +1246,7 @@ func file_recipes_recipes_proto_rawDescGZIP() []byte {
 	return file_recipes_recipes_proto_rawDescData
 }
 
-var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_recipes_recipes_proto_goTypes = []any{
 	(*Empty)(nil),                 // 0: recipes.Empty
 	(*Author)(nil),                // 1: recipes.Author
@@ -1059,21 +1267,26 @@ var file_recipes_recipes_proto_goTypes = []any{
 	(*Queue)(nil),                 // 16: recipes.Queue
 	(*Item)(nil),                  // 17: recipes.Item
 	(*TakeReply)(nil),             // 18: recipes.TakeReply
-	nil,                           // 19: recipes.Comparison.CentsEntry
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*Favorite)(nil),              // 19: recipes.Favorite
+	(*Member)(nil),                // 20: recipes.Member
+	(*SetNameRequest)(nil),        // 21: recipes.SetNameRequest
+	(*Username)(nil),              // 22: recipes.Username
+	nil,                           // 23: recipes.Comparison.CentsEntry
+	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
 }
 var file_recipes_recipes_proto_depIdxs = []int32{
 	3,  // 0: recipes.ReadReply.posts:type_name -> recipes.Post
-	19, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
+	23, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
 	12, // 2: recipes.Chat.messages:type_name -> recipes.Message
 	13, // 3: recipes.Message.tool_call:type_name -> recipes.ToolCall
-	20, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
+	24, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
 	17, // 5: recipes.TakeReply.item:type_name -> recipes.Item
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	24, // 6: recipes.Favorite.liked:type_name -> google.protobuf.Timestamp
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_recipes_recipes_proto_init() }
@@ -1087,7 +1300,7 @@ func file_recipes_recipes_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_recipes_recipes_proto_rawDesc), len(file_recipes_recipes_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
