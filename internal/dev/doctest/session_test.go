@@ -26,7 +26,7 @@ const (
 	shownWithin = 30 * time.Second
 	// A page may build a program several times.
 	sessionWithin = 8 * time.Minute
-	// The tutorial's eight pages share one session.
+	// The tutorial's nine pages share one session.
 	tutorialWithin = 15 * time.Minute
 )
 
