@@ -45,6 +45,7 @@ func (p *parts) openFeed(o *opening) {
 		Calls:    p.callStats,
 		Turns:    p.turnStats,
 		Tasks:    p.attempts.Stats,
+		Lists:    func() (_, _ []api.CallStats) { return p.server.ListStats() },
 		Sockets:  func() (int, int) { return p.server.Connections() },
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {
 			return p.server.FollowRingEvents(ctx, from, emit)

@@ -39,7 +39,7 @@ var othersKeys = []string{"bob", "bob/alice", "alice2", "alic", "Alice", "alice 
 const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/schema /v1/descriptors /v1/tickets /v1/indexes /v1/status /v1/ring /v1/audit
 	/grpc.reflection.v1.ServerReflection/ServerReflectionInfo /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo
 	/v1/counts /v1/actors/{kind} /v1/actors/{kind}?where /v1/actors/{kind}/watch /ringmaster.ActorService/List /ringmaster.ActorService/Find
-	/v1/actors/{kind}?states /ringmaster.ActorService/Search /ringmaster.ActorService/Page
+	/v1/actors/{kind}?states /ringmaster.ActorService/Search /ringmaster.ActorService/Page /v1/actors/{kind}/{key}?bucket
 	/v1/members /v1/members/{name}/{decision} /v1/members/{name}/drain /v1/members/{name}/undrain /v1/members/{name}/decommission
 	/v1/members/{name}/recommission /v1/events /v1/events/watch /v1/history /v1/history/node /v1/masterships /v1/dashboard/watch
 	/v1/load /v1/load/node /v1/releases /v1/releases/node /v1/stop/node /v1/samples/watch
@@ -234,7 +234,8 @@ func (w *walk) route(route string) bool {
 	case slices.Contains(harmlessRoutes, route):
 		w.try(httpRequest(route, ""))
 	case slices.Contains(strings.Fields(closedPaths), path):
-		path = strings.NewReplacer("{kind}", "diary", "{name}", "n2", "{decision}", "drain", "{fault}", "pause").Replace(path)
+		path = strings.NewReplacer(
+			"{kind}", "diary", "{key}", "alice", "{name}", "n2", "{decision}", "drain", "{fault}", "pause").Replace(path)
 		r := httpRequest(method+" "+path,
 			`{"kind":"diary","key":"alice","methods":["Read"],"subject":"bob"}`, "Content-Type", "application/json")
 		if status := w.try(r); status != http.StatusForbidden {

@@ -38,7 +38,7 @@ func (e *embedded) submit(c *messages.Call, done func(*messages.Reply)) {
 		e.dispatcher.Metrics.CountStale(c)
 	}
 	if m == nil {
-		e.questions.SubmitPaced(c, func() bool { return false }, done)
+		e.questions.SubmitForClient(c, func() bool { return false }, done)
 		return
 	}
 	running := e.dispatcher.Begin(m, c)

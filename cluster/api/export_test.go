@@ -15,7 +15,7 @@ func Routes(s *Server) []string {
 		access.RouteKnown, access.RouteForward, routes.Relay, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
 		httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteRead, httpio.RouteDelete,
-		httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,
+		httpio.RouteEntries, httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,
 		httpio.RouteLive, httpio.RouteOutcome, httpio.RouteService,
 		httpio.RouteDecisionPreview, httpio.RouteFault, httpio.RouteFaultPreview,
 		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline,

@@ -75,6 +75,9 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	}
 	if !g.admits(r, c.Identity, rule, on) {
 		lacks := c.LacksActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
+		if m.Route == httpio.RouteEntries && c.EndUser() {
+			lacks = "a role beyond that of an end user, who reads buckets only through the actor's queries"
+		}
 		if m.OperatorRoute != "" && !c.EndUser() {
 			if instead := c.Lacks(other.Needs, on.Kind, on.Method); c.Has(other.Needs) {
 				lacks = instead // another role would not widen its scope
@@ -128,7 +131,7 @@ func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on
 	switch rule.Route {
 	case "GET /v1/access", "GET " + wire.LinkPath, access.RouteForward:
 		return true
-	case routes.Relay:
+	case routes.Relay, httpio.RouteEntries:
 		return false
 	}
 	if rpc && rule.Needs&(access.Call|access.ReadState) != 0 {

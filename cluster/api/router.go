@@ -87,6 +87,17 @@ func routeOf(r *http.Request) string {
 	return r.Method + " " + r.URL.Path
 }
 
+// isList reports whether a route serves lists for clients.
+func isList(route string) bool {
+	const actorService, workflowService = "POST /ringmaster.ActorService/", "POST /ringmaster.workflow.WorkflowService/"
+	switch route {
+	case httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteListRuns, workflowService + "ListRuns",
+		actorService + "List", actorService + "Find", actorService + "Search", actorService + "Page":
+		return true
+	}
+	return false
+}
+
 // checkRequest returns the problem of a request that an endpoint does not accept, or nil.
 func checkRequest(r *http.Request, e httpio.Endpoint) *httpio.Problem {
 	if !slices.Contains(e.Methods, r.Method) {

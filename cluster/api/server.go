@@ -242,6 +242,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		match = s.router.match(r)
 	}
+	if s.cfg.Tracer != nil && isList(match.Route) {
+		r = dispatch.TraceList(s.cfg.Tracer, w, r)
+	}
 	s.guard.serve(w, r, match, func(client *access.Identity) {
 		out.limited.client = client
 		if body != nil {
@@ -283,6 +286,9 @@ func (s *Server) MayView(r *http.Request) bool { return s.guard.seesAllKinds(r) 
 
 // CallStats returns the calls of each method that clients have called at this node.
 func (s *Server) CallStats() []CallStats { return s.kinds.CallStats() }
+
+// ListStats returns the lists that this node has served as a whole, and the questions of Go clients' lists. Their Method is the index.
+func (s *Server) ListStats() (lists, questions []CallStats) { return s.kinds.ListStats() }
 
 // Connections returns the number of open WebSockets at this node, and of the memberships that they hold.
 func (s *Server) Connections() (open, memberships int) {

@@ -101,6 +101,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Handlers: dispatch.NewHandlers(cfg.Limits.RequestBytes), Audit: &dispatch.Auditor{Log: cfg.Audit, Roles: cfg.Access != nil},
 	}
 	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics, p.dispatcher.Handlers)
+	p.questions.Tracer = cfg.Tracer
 	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
 	p.watches = streams.New(life, streams.Config{
 		Reader: p.reader, Callers: p.callers, Names: p.names, Max: cfg.Limits.Watches, Open: openWatches,

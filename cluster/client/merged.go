@@ -29,6 +29,9 @@ func mergedOthers(call *messages.Call, reply *messages.Reply) uint32 {
 // Reads must never go back in time for any partition of a merged answer. Only the answer tells which partitions share
 // a log, so a stale read that is too old for one of them is repeated.
 func (c *Client) submitScan(ctx context.Context, call *messages.Call, done func(*messages.Reply)) {
+	if c.opts.listTrace != nil {
+		call.Trace = c.opts.listTrace(ctx)
+	}
 	timeout := call.GetTimeoutMs() // attempts change it
 	c.submitQuestion(ctx, call, func(reply *messages.Reply) {
 		others := mergedOthers(call, reply)

@@ -1,9 +1,12 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Option configures a [Client].
@@ -19,6 +22,8 @@ type options struct {
 	failFast bool
 	// interceptors wrap calls, the first outermost.
 	interceptors []Interceptor
+	// listTrace returns the span that a list continues; nil: lists carry none.
+	listTrace func(context.Context) *messages.TraceContext
 }
 
 // WithTLS encrypts the connections to nodes. Default: plain TCP.
@@ -42,6 +47,12 @@ func WithToken(token string) Option {
 // connection, from several goroutines. The tokens of an end user must all name that user; the client refuses a ticket of another.
 func WithCurrentToken(current func() (string, error)) Option {
 	return func(o *options) { o.token = current }
+}
+
+// WithListTrace makes the nodes' spans of a list join the trace of its context, because interceptors don't see lists.
+// For OpenTelemetry, pass the function Context of package clienttrace.
+func WithListTrace(spanOf func(context.Context) *messages.TraceContext) Option {
+	return func(o *options) { o.listTrace = spanOf }
 }
 
 // WithLogger logs, at debug level, when a node connects or disconnects. Default: no log.

@@ -96,6 +96,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 		Members: c.membersOf(merged, reports), Load: c.traffic.load(now),
 		Methods: c.traffic.methods(merged, now), Failing: failingOf(views), Contended: apitypes.MostContended(views),
 	}
+	p.Lists = c.traffic.lists
 	p.Partitions, p.Rates = partitionsOf(merged)
 	if node, at := c.cfg.LastLoss(); now.Sub(at) > electedFirst {
 		c.failover.recall(node, at)

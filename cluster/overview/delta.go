@@ -33,6 +33,9 @@ func (s *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 	if !reflect.DeepEqual(s.Methods, next.Methods) {
 		d.Methods = next.Methods
 	}
+	if !slices.Equal(s.Lists, next.Lists) {
+		d.Lists = next.Lists
+	}
 	before := map[string]*Member{}
 	for i := range s.Members {
 		before[s.Members[i].NodeID] = &s.Members[i]

@@ -29,6 +29,8 @@ type Config struct {
 	Tasks func() []apitypes.CallStats
 	// Turns returns the turns that ended at this node; it may be nil.
 	Turns func() []apitypes.CallStats
+	// Lists returns the whole lists and the questions of Go clients' lists at this node; it may be nil.
+	Lists func() (lists, questions []apitypes.CallStats)
 	// Sockets counts the open WebSockets of this node and their memberships; it may be nil.
 	Sockets func() (open, memberships int)
 	// Masterships returns the changes of masters that this node saw, oldest first. Nil: a failover gets the
@@ -357,6 +359,9 @@ func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 	}
 	if cfg.Turns != nil {
 		r.Turns = cfg.Turns()
+	}
+	if cfg.Lists != nil {
+		r.Lists, r.ListQuestions = cfg.Lists()
 	}
 	if cfg.Sockets != nil {
 		r.Sockets, r.Memberships = cfg.Sockets()

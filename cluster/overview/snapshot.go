@@ -27,6 +27,7 @@ type Snapshot struct {
 	// Rates are the calls per second of the partitions, by their IDs.
 	Rates     []float64                 `json:"rates,omitzero"`
 	Methods   []Method                  `json:"methods,omitzero"`
+	Lists     []apitypes.ListFigures    `json:"lists,omitzero"`
 	Failing   []Failing                 `json:"failing,omitzero"`
 	Contended []apitypes.ContendedActor `json:"contended,omitzero"`
 	Failover  *Failover                 `json:"failover,omitzero"`

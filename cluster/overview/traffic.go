@@ -16,7 +16,8 @@ type traffic struct {
 	nodes map[string]*nodeTraffic
 	// ok and failed count the calls since the first report.
 	ok, failed uint64
-	// listed are the methods, as of listedAt.
+	// listed are the methods, and lists the slowest lists, as of listedAt.
+	lists    []apitypes.ListFigures
 	listed   []Method
 	listedAt time.Time
 }
@@ -35,10 +36,12 @@ type nodeTraffic struct {
 // methodName identifies a row of the methods; see Method.Source.
 type methodName struct{ kind, method, source string }
 
-// statsOf returns the figures of a node's methods and tasks.
+// statsOf returns the figures of a node's methods, tasks and lists.
 func statsOf(r *apitypes.NodeReport) map[methodName]*apitypes.CallStats {
 	all := map[methodName]*apitypes.CallStats{}
-	for source, list := range map[string][]apitypes.CallStats{"": r.Calls, sourceTask: r.Tasks, sourceCluster: r.Turns} {
+	for source, list := range map[string][]apitypes.CallStats{
+		"": r.Calls, sourceTask: r.Tasks, sourceCluster: r.Turns, sourceList: r.Lists, sourceQuestion: r.ListQuestions,
+	} {
 		for i := range list {
 			all[methodName{list[i].Kind, list[i].Method, source}] = &list[i]
 		}
@@ -140,16 +143,20 @@ func (t *traffic) fsync(nodeID string, q float64) float64 {
 	return 0
 }
 
-// methods lists the methods with the most failures, then the slowest.
+// methods lists the methods with the most failures, then the slowest. It also updates t.lists.
 func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Method {
 	if t.listed != nil && now.Sub(t.listedAt) < methodsPeriod {
 		return t.listed
 	}
 	t.listedAt = now
+	t.lists = t.slowestLists()
 	found := map[methodName]*Method{}
 	seconds := map[methodName]apitypes.Histogram{}
 	for _, n := range t.nodes {
 		for name, c := range statsOf(n.report) {
+			if name.isList() {
+				continue
+			}
 			m := found[name]
 			if m == nil {
 				m = &Method{Kind: name.kind, Method: name.method, Source: name.source, Query: c.Query, Errors: map[string]uint64{}}

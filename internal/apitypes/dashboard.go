@@ -14,6 +14,10 @@ type NodeReport struct {
 	Tasks []CallStats `json:"tasks,omitempty"`
 	// Turns are the turns and queries that ended at this node, whatever their cause. Their times are those of the handlers.
 	Turns []CallStats `json:"turns,omitempty"`
+	// Lists are the lists that this node served as a whole, and ListQuestions the questions of Go clients' lists. Their
+	// Method is the index.
+	Lists         []CallStats `json:"lists,omitempty"`
+	ListQuestions []CallStats `json:"list_questions,omitempty"`
 	// Sockets counts the open WebSockets, and Memberships the actors' members that are connected through them.
 	Sockets     int `json:"sockets,omitempty"`
 	Memberships int `json:"memberships,omitempty"`
@@ -34,6 +38,21 @@ type CallStats struct {
 	InFlight int64             `json:"in_flight,omitempty"`
 	// Seconds is the distribution of the times from call to reply.
 	Seconds Histogram `json:"seconds"`
+}
+
+// ListFigures describe the lists of one kind and index at all nodes, since they started.
+type ListFigures struct {
+	Kind string `json:"kind"`
+	// Index is the fields of the index, separated by commas, or "(key)" or "(unknown)".
+	Index string `json:"index"`
+	// Questions means that the figures describe the questions of Go clients to single groups, instead of whole lists.
+	Questions bool   `json:"questions,omitempty"`
+	Count     uint64 `json:"count"`
+	// Failed counts all results but success.
+	Failed    uint64  `json:"failed"`
+	PerSec    float64 `json:"per_s"`
+	P50Millis float64 `json:"p50_ms"`
+	P99Millis float64 `json:"p99_ms"`
 }
 
 // Histogram counts values by size.

@@ -37,20 +37,31 @@ func Actor(env *cli.Env) *cobra.Command {
 func inspectCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
 	var maxLag time.Duration
+	var entries entryFlags
 	c := &cobra.Command{
 		Use:   "inspect KIND/KEY",
 		Short: "Show an actor's committed state, timers, buckets, sends and tasks",
 		Long: `Shows the committed state of an actor without activating it. It also names the
-first 100 of its topics, watched actors, watchers and members.`,
+first 100 of its topics, watched actors, watchers and members.
+
+With --bucket, it shows one page of that bucket's entries instead, in the
+order of their keys. Binary keys appear in hexadecimal.`,
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect " +
-			"counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
+			"counter/alice -o json\n  ringmaster actor inspect counter/alice -w\n" +
+			"  ringmaster actor inspect room/lobby --bucket posts --limit 20",
 		Args: cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, err := actorOf(args[0])
 			if err != nil {
 				return err
 			}
+			if err := entries.check(c); err != nil {
+				return err
+			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				if entries.bucket != "" {
+					return entries.read(ctx, c, kind, key, v.Headers(maxLag))
+				}
 				actor, err := nodeapi.Ask[apitypes.ActorView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key), v.Headers(maxLag))
 				if err != nil {
 					return nil, err
@@ -67,6 +78,7 @@ first 100 of its topics, watched actors, watchers and members.`,
 		ValidArgsFunction: env.CompleteActor,
 	}
 	v.AddFlags(c)
+	entries.add(c)
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
 	return c
 }

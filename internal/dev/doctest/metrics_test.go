@@ -101,6 +101,10 @@ func startObservedNode(t *testing.T) (scrape func() string) {
 	if _, err := room.Say.Call(t.Context(), node.Client(), "lobby", &roompb.PostRequest{Author: "ann", Text: "hi"}); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := node.Client().ListActors(t.Context(), actors.ListQuery{Kind: "room"}); err != nil {
+		t.Fatal(err)
+	}
+	ringmaster(t, "actors", "room", "--addr", node.Addr(), "--certs-dir", dir)
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	ringmaster(t, "subscription", "create", "chat", "--kind", "room", "--from", "start", "--url", receiver.URL,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/dev/life/app"
 	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
 )
@@ -32,8 +33,25 @@ func (l *life) callAndFence() {
 		if o := l.try("call", actor, "Deposit", jsonOf(u.job()), "--idempotency-key", u.id+"-late"); o.code == cmd.ExitOK {
 			return fmt.Errorf("true: a fenced call has run: %s", o)
 		}
-		return nil
+		return l.findEntry(actor, u.id+"/deposit", u.amount)
 	})
+}
+
+// findEntry pages through an account's bucket, from the entries of one use on, and checks the amount of one entry.
+func (l *life) findEntry(actor, name string, amount int64) error {
+	useID, _, _ := strings.Cut(name, "/")
+	for start := []string{"--from", useID}; start[1] != ""; {
+		var page apitypes.EntriesView
+		l.read(&page, append([]string{"actor", "inspect", actor, "--bucket", "entries", "--limit", "2"}, start...)...)
+		for _, e := range page.Entries {
+			entry := &pb.Entry{}
+			if e.Key == name && protojson.Unmarshal(e.Value, entry) == nil && entry.GetAmount() == amount {
+				return nil
+			}
+		}
+		start = []string{"--from-hex", page.NextHex}
+	}
+	return fmt.Errorf("true: 'actor inspect' shows no entry %s of %s with the amount %d", name, actor, amount)
 }
 
 // pause leaves the end of the pause to the advice of status.

@@ -64,7 +64,7 @@ func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *httpio
 	path.kind = &dispatch.Kind{}
 	route, serve := a.route(r, path)
 	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) ||
-		(route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete) {
+		(route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteEntries && route != httpio.RouteDelete) {
 		return httpio.MatchRejected(unknown)
 	}
 	return httpio.MatchTo(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {
@@ -97,6 +97,8 @@ func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve se
 		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteWatchKind, (*Actors).serveWatch)
 	case path.parts == 2 && r.Method == http.MethodDelete:
 		return httpio.RouteDelete, (*Actors).serveDelete
+	case path.parts == 2 && reads && r.URL.Query().Has("bucket"):
+		return httpio.RouteEntries, (*Actors).serveEntries
 	case path.parts == 2:
 		return orNotAllowed(r, path, "GET, DELETE", reads, httpio.RouteRead, (*Actors).serveRead)
 	case path.raw[2] == httpio.WatchName && path.kind.Methods[httpio.WatchName] == nil:

@@ -108,12 +108,7 @@ func (d *Dispatcher) Begin(m *Method, c *messages.Call) Running {
 func (r Running) End(reply *messages.Reply) {
 	actors.EndSpan(r.span, reply)
 	r.method.inFlight.Dec()
-	r.method.duration.Observe(time.Since(r.started).Seconds())
-	code := reply.GetCode()
-	if code < 0 || int(code) >= codesMax {
-		code = 0
-	}
-	r.method.calls[code].Inc()
+	r.method.count(reply.GetCode(), time.Since(r.started))
 }
 
 // Submit passes a call to the engine, unless its caller is an end user who has too many in flight.

@@ -59,6 +59,7 @@ type Method struct {
 	*actors.Method
 	calls    [codesMax]prometheus.Counter
 	duration prometheus.Observer
+	// inFlight is nil for lists, whose index is unknown until they end.
 	inFlight prometheus.Gauge
 }
 
@@ -88,6 +89,7 @@ func NewKinds(behaviors []*actors.Behavior, m *Metrics, nodesWith func(kind stri
 			am, _ := b.Builtin(name)
 			k.Builtins[name] = sync.OnceValue(func() *Method { return m.method(am) })
 		}
+		m.declareLists(b)
 		ks.byName[b.Kind()] = k
 	}
 	ks.names = slices.Sorted(maps.Keys(ks.byName))

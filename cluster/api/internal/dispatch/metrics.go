@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
@@ -12,14 +14,16 @@ import (
 // codesMax exceeds the highest number of a Code.
 const codesMax = 16
 
-// Metrics are the metrics of calls. Kinds and methods are labels, since programs define
-// a limited number of them; keys of actors never are.
+// Metrics are the metrics of calls and lists. Kinds, methods and indexes are labels, since programs define
+// a limited number of them; keys of actors and filters never are.
 type Metrics struct {
 	calls    *prometheus.CounterVec
 	duration *prometheus.HistogramVec
 	inFlight *prometheus.GaugeVec
 	// staleReads counts by kind; the label is empty for questions about no kind.
 	staleReads *prometheus.CounterVec
+	// Go clients merge the answers of the groups themselves, so a node sees only the questions of their lists.
+	lists, listQuestions *listMetrics
 }
 
 // NewMetrics returns metrics that are not registered yet.
@@ -42,12 +46,48 @@ func NewMetrics() *Metrics {
 			Name: "ringmaster_stale_reads_total",
 			Help: "Reads of clients that any replica may answer, from a state of limited age.",
 		}, []string{"kind"}),
+		lists: newListMetrics(prometheus.CounterOpts{
+			Name: "ringmaster_lists_total",
+			Help: "Pages and counts of lists that this node served over HTTP and gRPC, by index and result. It omits Go clients.",
+		}, prometheus.HistogramOpts{
+			Name: "ringmaster_list_duration_seconds",
+			Help: "Time for this node to collect a page or count for HTTP and gRPC, waiting behind other lists included.",
+		}),
+		listQuestions: newListMetrics(prometheus.CounterOpts{
+			Name: "ringmaster_list_questions_total",
+			Help: "Questions of Go clients' lists that this node answered, by index and result. " +
+				"A page takes at least one for each group that it reads.",
+		}, prometheus.HistogramOpts{
+			Name: "ringmaster_list_question_duration_seconds",
+			Help: "Time from one question of a Go client's list to its answer at this node. A page takes at least as long as its slowest.",
+		}),
 	}
 }
 
 // Collectors returns the metrics for a registry.
 func (m *Metrics) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.calls, m.duration, m.inFlight, m.staleReads}
+	return []prometheus.Collector{
+		m.calls, m.duration, m.inFlight, m.staleReads, m.lists.total, m.lists.duration, m.listQuestions.total, m.listQuestions.duration,
+	}
+}
+
+// declareLists allows a kind and its indexes as labels of lists.
+func (m *Metrics) declareLists(b *actors.Behavior) {
+	var indexes []string
+	for _, x := range b.Indexes() {
+		indexes = append(indexes, x.Name)
+	}
+	m.lists.declare(b.Kind(), indexes)
+	m.listQuestions.declare(b.Kind(), indexes)
+}
+
+// count records a result and its duration.
+func (m *Method) count(code messages.Code, took time.Duration) {
+	if code < 0 || int(code) >= codesMax {
+		code = 0
+	}
+	m.duration.Observe(took.Seconds())
+	m.calls[code].Inc()
 }
 
 // method resolves the metrics of a method once, so that counting needs no look-up. All
@@ -102,7 +142,7 @@ func (ks *Kinds) CallStats() []apitypes.CallStats {
 func (m *Method) stats(list []apitypes.CallStats) []apitypes.CallStats {
 	c := apitypes.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: map[string]uint64{}, Seconds: histogramOf(m.duration)}
 	var read dto.Metric
-	if m.inFlight.Write(&read) == nil {
+	if m.inFlight != nil && m.inFlight.Write(&read) == nil {
 		c.InFlight = int64(read.GetGauge().GetValue())
 	}
 	if c.Seconds.Count == 0 && c.InFlight == 0 {

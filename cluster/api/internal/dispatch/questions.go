@@ -25,6 +25,9 @@ const (
 // Questions submits questions to partitions, such as lists and reads of events. It paces them, so
 // that they do not delay calls, however many there are. Its methods are safe for concurrent use.
 type Questions struct {
+	// Tracer is nil if lists are not traced. It does not change once the server runs.
+	Tracer Tracer
+
 	engine                        Engine
 	metrics                       *Metrics
 	handlers                      *Handlers
@@ -84,8 +87,23 @@ func laneOf(c *messages.Call) (key string, ok bool) {
 	return "", false
 }
 
-// List runs a request that lists or counts the actors of a kind, once few others run. list gets the rest of the timeout.
+// List is Paced for a client's list, which gets metrics and a span.
 func (qs *Questions) List(
+	ctx context.Context, kind string, timeout time.Duration, list func(left time.Duration) (*directory.Listing, error),
+) (*directory.Listing, error) {
+	running := runningList{kind: qs.metrics.lists.kind(kind), started: time.Now()}
+	running.span = qs.startListSpan(ctx, running.kind.name)
+	listing, err := qs.Paced(ctx, kind, timeout, list)
+	if err != nil {
+		running.end(nil, actors.ToReply(err))
+		return nil, err
+	}
+	running.end([]byte(cmp.Or(listing.Index, byKeyName)), &messages.Reply{Code: actors.CodeOK})
+	return listing, nil
+}
+
+// Paced runs a request that lists or counts the actors of a kind, once few others run. list gets the rest of the timeout.
+func (qs *Questions) Paced(
 	ctx context.Context, kind string, timeout time.Duration, list func(left time.Duration) (*directory.Listing, error),
 ) (*directory.Listing, error) {
 	select {
@@ -145,8 +163,10 @@ func (qs *Questions) submitCounted(ctx context.Context, c *messages.Call, done f
 // submit is like ask, but does not wait. done must not block.
 func (qs *Questions) submit(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
 	var answered atomic.Bool
+	span := qs.childSpan(ctx, c)
 	answer := func(r *messages.Reply) {
 		if answered.CompareAndSwap(false, true) {
+			actors.EndSpan(span, r)
 			done(r)
 		}
 	}
@@ -155,6 +175,31 @@ func (qs *Questions) submit(ctx context.Context, c *messages.Call, done func(*me
 		stuck.Stop()
 		answer(r)
 	})
+}
+
+// SubmitForClient is SubmitPaced for the question of a Go client. That of a list gets metrics and a span.
+func (qs *Questions) SubmitForClient(c *messages.Call, abandoned func() bool, done func(*messages.Reply)) {
+	kind, byKey, ok := listOf(c.GetQuestion())
+	if !ok {
+		qs.SubmitPaced(c, abandoned, done)
+		return
+	}
+	running := runningList{kind: qs.metrics.listQuestions.kind(kind), started: time.Now()}
+	running.span = qs.startQuestionSpan(c.GetTrace(), actors.SpanServer, running.kind.name, c.GetPartition())
+	c.Trace = nil // the engine would trace the question as a turn
+	qs.SubmitPaced(c, abandoned, func(r *messages.Reply) {
+		running.end(indexOf(byKey, r), r)
+		done(r)
+	})
+}
+
+// listOf returns the kind that a question lists, and whether it needs no index. For other questions, ok is false.
+func listOf(q *messages.Question) (kind string, byKey, ok bool) {
+	if list := cmp.Or(q.GetList(), q.GetPage().GetList()); list != nil {
+		return list.GetKind(), true, true
+	}
+	find := cmp.Or(q.GetFind(), q.GetPage().GetFind())
+	return find.GetKind(), false, find != nil
 }
 
 // SubmitPaced submits a question once its gate has room, unless it is abandoned by then. The wait

@@ -62,6 +62,7 @@ const (
 	RouteFind            = "GET /v1/actors/{kind}?where"
 	RouteListStates      = "GET /v1/actors/{kind}?states"
 	RouteRead            = "GET /v1/actors/{kind}/{key}"
+	RouteEntries         = "GET /v1/actors/{kind}/{key}?bucket"
 	RouteDelete          = "DELETE /v1/actors/{kind}/{key}"
 	RouteWatchKind       = "GET /v1/actors/{kind}/watch"
 	RouteWatch           = "GET /v1/actors/{kind}/{key}/watch"

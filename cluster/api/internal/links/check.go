@@ -176,6 +176,9 @@ func namesActor(c *messages.Call) bool {
 func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *messages.Reply {
 	if read := c.GetQuestion().GetRead(); read != nil {
 		read.Related = false // a link passes answers on without filtering them by kind
+		if read.GetEntries() != nil {
+			return httpio.InvalidReply("a link does not serve the entries of buckets; use " + httpio.RouteEntries)
+		}
 	}
 	kind, key, ok := dispatch.ActorOf(c.GetQuestion())
 	if q, isOutcome := c.GetQuestion().GetQuestion().(*messages.Question_Outcome); isOutcome {

@@ -28,7 +28,8 @@ func (l *link) submitQuestion(c *messages.Call, caller *access.Identity) {
 	p := &longPoll{id: c.GetId()}
 	watch := c.GetQuestion().GetWatch()
 	if watch == nil {
-		l.cfg.Questions.SubmitPaced(c, p.answered.Load, func(r *messages.Reply) { l.answer(withID(r, p.id), 0) })
+		c.Trace = checkTrace(c.GetTrace())
+		l.cfg.Questions.SubmitForClient(c, p.answered.Load, func(r *messages.Reply) { l.answer(withID(r, p.id), 0) })
 		return
 	}
 	release, problem := l.cfg.Callers.CountStream(caller)

@@ -33,7 +33,7 @@ func TestMessagesOfUnknownTypesBecomeBytes(t *testing.T) {
 // partitions answers counts like a group of partitions, 1,000 entries at a time.
 func partitions(t *testing.T, ready bool, questions *int, runs ...uint64) *Lists {
 	var position uint64
-	return &Lists{Questions: dispatch.NewQuestions(nil, nil, nil), Reader: &directory.Reader{
+	return &Lists{Questions: dispatch.NewQuestions(nil, dispatch.NewMetrics(), nil), Reader: &directory.Reader{
 		Partitions: func() uint32 { return uint32(len(runs)) },
 		Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
 			*questions++

@@ -92,7 +92,7 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 func (ls *Lists) addCounts(ctx context.Context, v *apitypes.WorkflowView, statuses []string, timeout time.Duration) {
 	counts := make([]uint64, len(statuses))
 	if err := each(len(statuses), func(i int) (err error) {
-		_, err = ls.Questions.List(ctx, v.Kind, timeout, func(left time.Duration) (_ *directory.Listing, err error) {
+		_, err = ls.Questions.Paced(ctx, v.Kind, timeout, func(left time.Duration) (_ *directory.Listing, err error) {
 			counts[i], err = ls.count(ctx, v.Kind, statuses[i], left)
 			return nil, err
 		})
