@@ -89,7 +89,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     }
     if (first === "lab") return answer(res, 200, {});
     if (first === "access") return answer(res, 200, token ? { mode: "roles", name: "alice", roles: ["admin"], permissions } : { mode: "open" });
-    if (first === "kinds") return answer(res, 200, { node: node.name, kinds: ["account", "counter", "room"].map((kind) => ({ kind, version: 1, state: "", methods: [] })) });
+    if (first === "kinds") return answer(res, 200, { node: node.name, kinds: ["account", "counter", "room"].map((kind) => ({ kind, version: 1, state: "", methods: [], tasks: ["Charge"] })) });
     const ofKind = (list) => list.filter((x) => x.kind === (url.searchParams.get("kind") ?? x.kind));
     if (first === "counts") return answer(res, 200, { counts: ofKind(data.counts()) });
     if (first === "indexes") return answer(res, 200, { indexes: ofKind(data.indexes()) });

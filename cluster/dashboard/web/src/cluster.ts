@@ -3,7 +3,7 @@ import { batch, computed, signal } from "@preact/signals";
 import { ApiError, access, base, get, prefix, readOnly, signIn } from "./api";
 import { time } from "./format";
 import { events } from "./sse";
-import type { About, ContendedActor, Delta, Failover, FailingActor, Health, Lab, Load, Member, Method, Partition, Snapshot } from "./types";
+import type { About, ContendedActor, Delta, Failover, FailingActor, Health, Lab, ListFigures, Load, Member, Method, Partition, Snapshot } from "./types";
 
 export const about = signal<About | undefined>(undefined);
 export const health = signal<Health | undefined>(undefined);
@@ -13,6 +13,7 @@ export const load = signal<Load | undefined>(undefined);
 export const loadHistory = signal<Load[]>([]);
 export const rates = signal<number[]>([]);
 export const methods = signal<Method[]>([]);
+export const lists = signal<ListFigures[]>([]);
 export const contended = signal<ContendedActor[]>([]);
 export const failing = signal<FailingActor[]>([]);
 export const failover = signal<Failover | null>(null);
@@ -81,6 +82,7 @@ export function apply(d: Delta, whole: boolean) {
     }
     if (d.rates) rates.value = d.rates;
     if (d.methods) methods.value = d.methods;
+    if (whole || d.lists) lists.value = d.lists ?? [];
     if (whole || d.contended) contended.value = d.contended ?? [];
     if (d.failing) failing.value = d.failing;
     if (whole || d.failover !== undefined) failover.value = d.failover ?? null;

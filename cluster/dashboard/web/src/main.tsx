@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
 import { access, base, setToken, signIn, token } from "./api";
 import { about, health, lab, link, members, moved, node, originOf, pausedWork, reconnect, run } from "./cluster";
+import { useUnusedPages } from "./features";
 import { LabBar } from "./lab";
 import { Ago, Command, Confirmation, Empty, Mark, Notice, Status, here } from "./parts";
 import { parameters, path, segments } from "./router";
@@ -95,6 +96,7 @@ const Logo = () => (
 function Header() {
   const page = segments.value[0] ?? "";
   const h = health.value;
+  const unused = useUnusedPages();
   return (
     <header class="top">
       <a class="brand" href="/" aria-label="Ringmaster, overview">
@@ -103,7 +105,7 @@ function Header() {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(([name]) => (lab.value ? ["", "ring", "nodes"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
+          .filter(([name]) => (lab.value ? ["", "ring", "nodes"].includes(name) : name === page || !unused.includes(name)))
           .map(([name, title]) => (
             <a key={name} href={name ? path(name) : "/"} aria-current={page === name ? "page" : undefined}>
               {title}

@@ -237,6 +237,18 @@ export interface HistoryEvent {
   notable?: boolean;
 }
 
+/** ListFigures describe the lists of one kind and index. With questions, they describe Go clients' questions to single groups. */
+export interface ListFigures {
+  kind: string;
+  index: string;
+  questions?: boolean;
+  count: number;
+  failed: number;
+  per_s: number;
+  p50_ms: number;
+  p99_ms: number;
+}
+
 export interface About {
   node: string;
   node_id: string;
@@ -269,6 +281,7 @@ export interface Snapshot extends About {
   load_history: Load[];
   rates: number[];
   methods: Method[];
+  lists?: ListFigures[];
   failing: FailingActor[];
   contended?: ContendedActor[];
   failover: Failover | null;

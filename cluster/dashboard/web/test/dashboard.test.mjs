@@ -274,8 +274,8 @@ test("a viewer sees paused work on every screen, and no control that needs anoth
   await page.getByText("Searching by state needs the permission read_state").waitFor();
   await page.getByRole("link", { name: "alice" }).waitFor();
   assert.equal(await page.getByLabel(/state matches|Show states/).count(), 0);
-  for (const [name, text] of [["Subscriptions", "needs the role admin"], ["Backups", /1 h \d+ min ago/]]) {
-    await page.getByRole("navigation").getByRole("link", { name }).click();
+  for (const [name, text] of [["subscriptions", "needs the role admin"], ["backups", /1 h \d+ min ago/]]) {
+    await page.goto(`${secured.origins[0]}/${name}`);
     await page.getByText(text).waitFor();
     await page.getByRole("region", { name: "Paused work" }).getByText("ringmaster resume --addr").waitFor();
   }
@@ -284,4 +284,42 @@ test("a viewer sees paused work on every screen, and no control that needs anoth
   assert.deepEqual([...errors, ...(await violations(page))], []);
   await page.close();
   secured.end();
+});
+
+test("the menu hides unused features, but none that may have data", { skip }, async () => {
+  const nothing = { workflows: { workflows: [] }, kinds: { kinds: [{ kind: "counter" }] }, tasks: { tasks: [], total: 0, counts: [] }, subscriptions: { subscriptions: null } };
+  const { page, errors } = await open(browser, "data:text/html,<main><h1>blank");
+  const tabs = page.getByRole("navigation").getByRole("link", { name: /^(Workflows|Tasks|Subscriptions)$/ });
+  // The tabs appear in any order, so the page first counts the answers that it has read.
+  await page.addInitScript(() => {
+    const { json } = Response.prototype;
+    window.read = new Set();
+    Response.prototype.json = function () {
+      return json.call(this).finally(() => window.read.add(new URL(this.url).pathname));
+    };
+  });
+  const shown = async (path, changes) => {
+    const answers = { ...nothing, ...changes };
+    await page.unrouteAll();
+    for (const [name, json] of Object.entries(answers)) await page.route(`**/v1/${name}`, (route) => route.fulfill(json ? { json } : { status: 503 }));
+    await page.goto(mock.origins[0] + path);
+    const awaited = ["workflows", "subscriptions", "kinds", !changes.kinds && "tasks"].filter((name) => answers[name]);
+    await page.waitForFunction((names) => names.every((name) => window.read.has(`/v1/${name}`)), awaited);
+    if (Object.keys(changes).length > 0) await tabs.first().waitFor();
+    return tabs.allInnerTexts();
+  };
+  assert.deepEqual(await shown("/nodes", {}), []);
+  assert.deepEqual(await shown("/tasks", {}), ["Tasks"], "a direct link");
+  await page.getByRole("heading", { name: "Tasks", level: 1 }).waitFor();
+  for (const [tab, changes] of [
+    ["Workflows", { workflows: { workflows: [{ kind: "order" }] } }],
+    ["Tasks", { kinds: { kinds: [{ kind: "counter", tasks: ["Charge"] }] } }],
+    ["Tasks", { tasks: { total: 1 } }],
+    ["Tasks", { tasks: { total: 0, unanswered: ["n2"] } }],
+    ["Subscriptions", { subscriptions: { subscriptions: [{ name: "billing" }] } }],
+    ["Subscriptions", { subscriptions: undefined }],
+  ])
+    assert.deepEqual(await shown("/nodes", changes), [tab], JSON.stringify(changes));
+  assert.deepEqual(errors, []);
+  await page.close();
 });

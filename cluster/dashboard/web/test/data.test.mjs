@@ -5,7 +5,7 @@ import { mkdtempSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { executable, launch, open, violations } from "./browser.mjs";
+import { executable, launch, open, review, violations } from "./browser.mjs";
 import { start } from "./nodes.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
@@ -85,6 +85,42 @@ test("find actors by kind, filter and order, and share the URL", { skip }, async
   assert.equal(await page.getByLabel("state matches").inputValue(), "");
 });
 
+test("the slowest lists are named with their index, and without their filter", { skip }, async (t) => {
+  await batch([{ kind: "user", key: "listed", method: "Update", request: { country: "Atlantis", age: 30 } }]);
+  command("actors", "user", "--where", "country = Atlantis");
+  command("actors", "room");
+  const page = await visit(t, "/");
+  const lists = page.getByRole("region", { name: "Slowest lists" });
+  await lists.getByRole("row", { name: /^user index country, age/ }).first().waitFor();
+  await lists.getByRole("row", { name: /^room by key/ }).first().waitFor();
+  assert.doesNotMatch(await page.getByRole("main").innerText(), /Atlantis/);
+  await review(page, "lists");
+});
+
+test("page through a bucket, with each page in the URL", { skip }, async (t) => {
+  await batch([{ kind: "room", key: "paged", method: "Join", request: { member: "ann" } }]);
+  for (let i = 1; i <= 27; i++) await batch([{ kind: "room", key: "paged", method: "Post", request: { author: "ann", text: { 26: markup, 27: `${"long ".repeat(100)}end` }[i] ?? `post ${i}` } }]);
+  const page = await visit(t, "/actors/room/paged");
+  const entries = page.getByRole("region", { name: "Entries" });
+  await page.getByRole("button", { name: "posts" }).click();
+  await entries.getByRole("row", { name: /^0x0000000000000001 .*"text":"post 1"/ }).waitFor();
+  assert.equal(await entries.locator("tbody tr").count(), 25);
+  await page.getByRole("button", { name: "Next page" }).click();
+  await page.reload();
+  await entries.getByText(markup).waitFor();
+  assert.ok(await page.getByRole("button", { name: "Next page" }).isDisabled());
+  await entries.getByText("Whole value").click();
+  await entries.getByText(/long end/).waitFor();
+  await review(page, "entries");
+  await page.goBack();
+  await entries.getByText('"post 1"').waitFor();
+  await page.getByLabel("First key").fill("a");
+  await page.keyboard.press("Enter");
+  await page.getByText("no entries from this key on").waitFor();
+  await page.goto(`${nodes.url(0)}/actors/room/paged?bucket=~members`);
+  await page.getByRole("alert").getByText("belongs to the cluster").waitFor();
+});
+
 test("the ring has a row for each group, and leads down to a partition", { skip }, async (t) => {
   const page = await visit(t, "/ring");
   const groups = page.getByRole("region", { name: "Groups" });
@@ -126,6 +162,8 @@ test("a subscription shows why it fails, and its lag until it recovers", { skip 
   nodes.command(...advice.split(" ").slice(1));
   await page.getByText("No event is failing.").waitFor();
   await page.getByRole("definition").getByText("none", { exact: true }).waitFor();
+  await page.goto(nodes.url(0));
+  await page.getByRole("navigation").getByRole("link", { name: "Subscriptions" }).waitFor();
 });
 
 test("backups: from no schedule to a good backup, and to a failure with its cause", { skip }, async (t) => {

@@ -1,12 +1,13 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { Entries } from "../actors/entries";
 import { Relations } from "../actors/relations";
 import { TurnHistory } from "../actors/turns";
 import { ApiError, actorPath, get, may, open } from "../api";
 import { failing } from "../cluster";
 import { bytes, clock, number, plural, shell } from "../format";
 import { ActorLink, Ago, Empty, Failure, Json, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
-import { path } from "../router";
+import { parameters, path, setParameters } from "../router";
 import { events } from "../sse";
 import { Table } from "../table";
 import type { Actor, Send, Timer } from "../types";
@@ -38,6 +39,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
     );
   // The reserved buckets have the relations.
   const buckets = a?.buckets.filter((b) => !b.bucket.startsWith("~")) ?? [];
+  const bucket = parameters.value.bucket;
   const panics = failing.value.filter((f) => f.actor === id);
   return (
     <>
@@ -107,9 +109,10 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
                 label="Buckets"
                 rows={buckets}
                 id={(b) => b.bucket}
+                selected={bucket}
                 empty=""
                 columns={[
-                  { title: "Bucket", wide: true, cell: (b) => <Text of={b.bucket} /> },
+                  { title: "Bucket", wide: true, cell: (b) => <BucketName of={b.bucket} /> },
                   { title: "Entries", number: true, cell: (b) => `${number(b.entries)}${b.more ? "+" : ""}` },
                 ]}
               />
@@ -124,6 +127,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
         <Call kind={kind} name={name} done={again} />
         {may("read-state") && (
           <>
+            {bucket && <Entries key={bucket} path={actorPathOr(kind, name)} bucket={bucket} revision={changes.value} />}
             <Panel title="Recent turns" class="full">
               <TurnHistory id={id} path={`${actorPathOr(kind, name)}/history`} revision={changes.value} />
             </Panel>
@@ -136,6 +140,13 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
     </>
   );
 }
+
+/** BucketName opens the entries of a bucket. */
+const BucketName = ({ of }: { of: string }) => (
+  <button type="button" class="link" onClick={() => setParameters({ bucket: of, from: "", from_hex: "" })}>
+    <Text of={of} />
+  </button>
+);
 
 /** actorPathOr is the path of an actor; for keys that browsers cannot request, one that is not found. */
 function actorPathOr(kind: string, name: string): string {

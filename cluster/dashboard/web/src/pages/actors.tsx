@@ -1,11 +1,12 @@
 import { get, query } from "../api";
 import { type Count, countText, countsOf } from "../actors/counts";
 import { Builds, type Index, fieldsOf, useIndexes } from "../actors/indexes";
-import { failing, methods } from "../cluster";
+import { failing, lists, methods } from "../cluster";
 import { number } from "../format";
 import { Empty, Failure, Panel, Text, useLoad, useRefresh } from "../parts";
 import { type Column, Table } from "../table";
 import { isRun } from "../workflows/data";
+import { SlowestLists } from "./lists";
 import { FailingActors, Methods } from "./methods";
 
 interface Kind {
@@ -83,6 +84,7 @@ const Activity = () => (
     <Panel title="Slowest and failing methods">
       <Methods list={methods.value} />
     </Panel>
+    <SlowestLists list={lists.value} />
     <Panel title="Actors that panic" aside={number(failing.value.length)}>
       {failing.value.length > 0 ? <FailingActors list={failing.value} /> : <Empty>No actor has panicked recently.</Empty>}
     </Panel>

@@ -3,13 +3,14 @@ import { type Count, countText, countsOf, isExact } from "../actors/counts";
 import { Builds, useIndexes } from "../actors/indexes";
 import { type Search, SearchForm } from "../actors/search";
 import { ApiError, get, may, query } from "../api";
-import { failing, methods } from "../cluster";
+import { failing, lists, methods } from "../cluster";
 import { bytes, number } from "../format";
 import { Empty, Failure, Panel, Text, useLoad } from "../parts";
 import { parameters, path } from "../router";
 import { type Column, Table } from "../table";
 import type { Listed } from "../types";
 import { isRun, pageOf } from "../workflows/data";
+import { SlowestLists } from "./lists";
 import { FailingActors, Methods } from "./methods";
 
 /** KindPage lists and searches the actors of a kind. */
@@ -46,6 +47,7 @@ function Activity({ kind }: { kind: string }) {
           <Methods list={called} />
         </Panel>
       )}
+      <SlowestLists list={lists.value.filter((l) => l.kind === kind)} />
       {panics.length > 0 && (
         <Panel title="Actors that panic">
           <FailingActors list={panics} />

@@ -1,7 +1,7 @@
 import { useRef } from "preact/hooks";
 import { get } from "../api";
 import { Chart, retryable, succeeded } from "../chart";
-import { contended, failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
+import { contended, failing, failover, health, lab, latest, lists, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { masterships } from "../groups";
 import { Ago, Choice, Empty, Fact, Fix, Panel, Status, useLoad, useRefresh, type Level } from "../parts";
@@ -10,6 +10,7 @@ import { parameters, path, setParameters } from "../router";
 import type { LastDay, PastLoad } from "../types";
 import { AlertLink, Alerts, useParkedRuns } from "./alerts";
 import { EventList } from "./history";
+import { SlowestLists } from "./lists";
 import { ContendedActors, FailingActors, Methods } from "./methods";
 import { NodeState } from "./nodes";
 import { Unanswered, running } from "./releases";
@@ -209,6 +210,7 @@ export function Overview() {
             </Panel>
           </>
         )}
+        <SlowestLists list={lists.value.slice(0, 5)} class="full" />
         {contended.value.length > 0 && (
           <Panel title="Contended actors" class="full">
             <ContendedActors list={contended.value.slice(0, 5)} />
