@@ -87,7 +87,7 @@ type Config struct {
 	// without Join; with Join 0, which never forms a cluster.
 	Expect int
 	// Partitions is the number of partitions, fixed when the cluster forms. Default 256:
-	// enough to balance 64 nodes. More partitions make lists slower.
+	// enough to balance 64 nodes. More partitions slow down the lists that miss the cache.
 	Partitions int
 	// SeparateLogs gives each partition of a new cluster its own log. By default, partitions
 	// share a few logs, which is faster.

@@ -38,7 +38,8 @@ type Limits struct {
 	// ActivationBytes limits the estimated memory of a node's active actors. An actor counts as 3 KiB, plus three times the size
 	// of its state, plus its timers and its latest writes to buckets. Two caches may each use a quarter of this limit in
 	// addition: the actors that answer stale queries, and the filters that tell without a disk read that an actor does not
-	// exist. Default 512 MiB: 100,000 actors with states of half a KiB take about 450 MiB.
+	// exist. The cache of lists may take up to half of the limit itself. Default 512 MiB: 100,000 actors with states of half
+	// a KiB take about 450 MiB.
 	ActivationBytes int
 	// IdleAfter is how long an actor stays in memory without requests; a behavior may
 	// override it. Default 10 minutes.
