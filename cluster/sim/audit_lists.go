@@ -55,7 +55,8 @@ func (c *Client) randomFilter(x *index.Index, state func() []byte) string {
 		if i == len(conditions)-1 {
 			operators = append(operators, "!=", "<", "<=", ">", ">=")
 		}
-		operator, operand := operators[c.rng.IntN(len(operators))], strconv.Quote(values[i])
+		operator := operators[c.rng.IntN(len(operators))]
+		operand := strconv.Quote(values[i])
 		if operator == "in" {
 			for range c.rng.IntN(6) {
 				operand += ", " + strconv.Quote(x.Values(state())[i])
@@ -164,7 +165,8 @@ func decodeFound(page *messages.ReadPage, reply *messages.Reply) (found *message
 	if proto.Unmarshal(reply.GetPayload(), list) != nil {
 		return nil, false
 	}
-	found.Count, found.Merged = list.GetCount(), list.GetMerged()
+	found.Count = list.GetCount()
+	found.Merged = list.GetMerged()
 	found.Positions = list.GetPositions()
 	found.Next = []byte(list.GetNextAfter())
 	for _, a := range list.GetActors() {

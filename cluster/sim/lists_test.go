@@ -82,7 +82,8 @@ func (o *owner) drawList() (q actors.ListQuery, keys []string) {
 		q.First, q.Last = bounds[0], bounds[1]
 		selects = func(key string) bool { return q.First <= key && key <= q.Last }
 	case 2:
-		q.Where, q.OrderBy = fmt.Sprintf("country starts with %q", o.name), "country, age"
+		q.Where = fmt.Sprintf("country starts with %q", o.name)
+		q.OrderBy = "country, age"
 		selects = func(string) bool { return true }
 		order = func(a, b string) int {
 			return cmp.Or(cmp.Compare(o.profiles[a].GetCountry(), o.profiles[b].GetCountry()), byAge(a, b))
@@ -130,7 +131,8 @@ func (o *owner) checkPage() {
 		want := rest[:min(q.Limit, len(rest))]
 		rest = rest[len(want):]
 		if !slices.Equal(got, want) || page.Total != uint64(len(keys)) || (page.Next == "" && len(rest) > 0) {
-			o.env.journal.Violate(pagesMatch, "%+v: got %v of %d, and the cursor %q; want %v of %d", q, got, page.Total, page.Next, want, len(keys))
+			o.env.journal.Violate(pagesMatch, "%+v: got %v of %d, and the cursor %q; want %v of %d",
+				q, got, page.Total, page.Next, want, len(keys))
 		}
 		o.env.journal.Probe(probePage)
 		if q.Offset > 0 && len(got) > 0 {

@@ -41,20 +41,24 @@ func (g *keyGroups) submit(_ context.Context, c *messages.Call, done func(*messa
 	if page == nil {
 		page = &messages.ReadPage{Selection: &messages.ReadPage_List{List: c.GetQuestion().GetList()}}
 	}
-	ask, end := page.GetList(), (c.GetPartition()+7)/8*8
-	last, limit := min(end, c.GetPartition()+uint64(ask.GetMerge().GetOthers())), int(ask.GetMerge().GetLimit())
+	ask := page.GetList()
+	end := (c.GetPartition()+7)/8*8
+	last := min(end, c.GetPartition()+uint64(ask.GetMerge().GetOthers()))
+	limit := int(ask.GetMerge().GetLimit())
 	if g.rng != nil {
 		limit = 1 + g.rng.IntN(limit)
 	}
 	keys := slices.DeleteFunc(slices.Clone(g.keys), func(key string) bool {
-		p, after := ring.Partition("k", key, 24), ask.GetAfter()
+		p := ring.Partition("k", key, 24)
+		after := ask.GetAfter()
 		passed := after != "" && (key == after || (key < after) != page.GetDescending())
 		return p < c.GetPartition() || p > last || passed || !strings.HasPrefix(key, ask.GetPrefix())
 	})
 	if page.GetDescending() {
 		slices.Reverse(keys)
 	}
-	list := &messages.ActorList{Bounded: !g.older, Merged: &messages.MergedPartitions{Others: uint32(last - c.GetPartition()), GroupEnd: end}}
+	list := &messages.ActorList{Bounded: !g.older}
+	list.Merged = &messages.MergedPartitions{Others: uint32(last - c.GetPartition()), GroupEnd: end}
 	switch {
 	case ask.GetCount():
 		g.counts++
@@ -165,7 +169,8 @@ func TestOlderNodesGiveNoWrongPage(t *testing.T) {
 		{actors.ListQuery{Where: "a = 1"}, refusal(`the filter selects more than 100 ranges of the index: lists after "in" multiply them`)},
 		{actors.ListQuery{Where: "a = 1"}, refusal("the filter has 20000 bytes, and the limit is 16384")},
 	} {
-		older := &Reader{Partitions: func() uint32 { return 2 }, Ask: func(context.Context, *messages.Call) *messages.Reply { return c.reply }}
+		older := &Reader{Partitions: func() uint32 { return 2 }}
+		older.Ask = func(context.Context, *messages.Call) *messages.Reply { return c.reply }
 		_, err := older.Page(t.Context(), c.q, Freshness{}, time.Minute)
 		if actors.CodeOf(err) != actors.CodeUnavailable || !strings.Contains(err.Error(), "older release") {
 			t.Errorf("%+v: got %v", c.q, err)

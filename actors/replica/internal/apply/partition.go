@@ -180,7 +180,8 @@ func (pt *Partition) ScanActorRange(kind string, from, to []byte, descending boo
 	if bytes.Compare(from, to) >= 0 {
 		return nil
 	}
-	base, scan := rows.ActorKey(pt.Space, actors.ActorID{Kind: kind, Key: ""}), pt.env.Cfg.Store.Scan
+	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: kind, Key: ""})
+	scan := pt.env.Cfg.Store.Scan
 	if descending {
 		scan = pt.env.Cfg.Store.ScanBack
 	}

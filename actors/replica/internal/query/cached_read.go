@@ -156,7 +156,9 @@ const readAhead = 6
 
 // load reads the start of a range from all partitions, and reports whether the cache has more of the range now.
 func (r *cachedRead) load(from, to []byte, descending bool, wanted int) bool {
-	env, l, span := r.cache.env, r.list, r.cache.state.Partitions()
+	env := r.cache.env
+	l := r.list
+	span := r.cache.state.Partitions()
 	if r.left.loads.Spent() || env.Tick < l.pausedUntil {
 		return false
 	}

@@ -56,7 +56,8 @@ type listing struct {
 
 // keyRange returns the keys that a list selects.
 func keyRange(ask *messages.ListActors, descending bool) index.Range {
-	from, to := max(ask.GetPrefix(), ask.GetFirst()), ask.GetPrefix()+apply.AfterAllKeys
+	from := max(ask.GetPrefix(), ask.GetFirst())
+	to := ask.GetPrefix()+apply.AfterAllKeys
 	if last := ask.GetLast(); last != "" {
 		to = min(to, last+"\x00")
 	}

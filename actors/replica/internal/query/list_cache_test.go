@@ -80,7 +80,8 @@ func TestCachedListsReadOnlyTheStatesOfTheirPage(t *testing.T) {
 		tb.flush()
 		found, reads := tb.readsOf(c.q)
 		if n := len(found.GetActors()) + int(found.GetCount()); n != c.actors || reads.scans != 0 || reads.gets != c.gets {
-			t.Errorf("%s: %d actors cost %d scans and %d reads, want %d actors and %d reads", name, n, reads.scans, reads.gets, c.actors, c.gets)
+			t.Errorf("%s: %d actors cost %d scans and %d reads, want %d actors and %d reads",
+				name, n, reads.scans, reads.gets, c.actors, c.gets)
 		}
 	}
 }
@@ -138,7 +139,8 @@ func TestCachedListsAreDropped(t *testing.T) {
 		"unused":       func(tb *table) { tb.env.Tick += cachedTicks + 1 },
 		"short memory": func(tb *table) { tb.env.Cfg.Limits.ActivationBytes = 1 },
 		"dropped index": func(tb *table) {
-			tb.commitIndexed([]*messages.IndexChange{{Operation: apply.IndexDeletePrefix, Key: rows.IndexEntryKey("k", index.Prefix(tb.x.ID))}})
+			entries := rows.IndexEntryKey("k", index.Prefix(tb.x.ID))
+			tb.commitIndexed([]*messages.IndexChange{{Operation: apply.IndexDeletePrefix, Key: entries}})
 		},
 	} {
 		tb := newFilledGroup(t, 10, shared.Limits{})
@@ -168,7 +170,8 @@ func TestNothingIsCachedWhileRowsArriveWithoutTurns(t *testing.T) {
 	} {
 		tb := newGroup(t, 1, shared.Limits{})
 		event(tb)
-		if tb.readsOf(rareValue); tb.env.CachedLists.Load() != 0 {
+		tb.readsOf(rareValue)
+		if tb.env.CachedLists.Load() != 0 {
 			t.Errorf("%s: the cache has %d bytes", name, tb.env.CachedLists.Load())
 		}
 	}
@@ -236,7 +239,8 @@ func TestOnlyTheirPrefixListsTheWorkersOfMaps(t *testing.T) {
 					t.Errorf("workflow %t, limit %d: got %v, want %v", isWorkflow, limit, keysOf(found), want)
 				}
 			}
-			if found, _ := tb.readsOf(actors.ListQuery{Prefix: protocol.MapWorkerPrefix, Limit: 10}); !slices.Equal(keysOf(found), workers) {
+			found, _ := tb.readsOf(actors.ListQuery{Prefix: protocol.MapWorkerPrefix, Limit: 10})
+			if !slices.Equal(keysOf(found), workers) {
 				t.Errorf("workflow %t, with the prefix: got %v, want %v", isWorkflow, keysOf(found), workers)
 			}
 		}

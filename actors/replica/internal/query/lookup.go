@@ -9,7 +9,8 @@ import (
 // only its status.
 func (r *Reader) findActors(pt *apply.Partition, s *search) (*messages.FoundActors, error) {
 	ask := s.page.GetFind()
-	s.kind, s.counts = ask.GetKind(), ask.GetCount()
+	s.kind = ask.GetKind()
+	s.counts = ask.GetCount()
 	s.behavior = r.env.Cfg.Behaviors[s.kind]
 	if s.behavior == nil {
 		return nil, noBehavior(pt, s.kind)

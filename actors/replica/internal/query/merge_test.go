@@ -62,7 +62,8 @@ func (tb *table) merged(q actors.ListQuery, offset, others uint32, after []byte)
 		}
 	}
 	for _, position := range found.GetPositions() {
-		found.Actors = append(found.Actors, &messages.FoundActor{Position: position, Actor: &messages.ListedActor{Key: index.Key(position)}})
+		a := &messages.ListedActor{Key: index.Key(position)}
+		found.Actors = append(found.Actors, &messages.FoundActor{Position: position, Actor: a})
 	}
 	for _, a := range list.GetActors() {
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
@@ -117,7 +118,8 @@ func (tb *table) checkMerged() {
 	tb.gather(all, q, 0, groupSize-1, nil)
 	slices.SortFunc(all.Actors, func(a, b *messages.FoundActor) int { return slices.Compare(a.GetPosition(), b.GetPosition()) })
 	right := slices.EqualFunc(all.Actors, want, func(f *messages.FoundActor, key string) bool {
-		a, row := f.GetActor(), tb.records[key].row
+		a := f.GetActor()
+		row := tb.records[key].row
 		hasState := !q.States || string(a.GetState()) == string(row.GetState())
 		return a.GetKey() == key && hasState && (tb.positionsOnly || a.GetVersion() == row.GetVersion())
 	})

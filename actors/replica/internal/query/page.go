@@ -15,7 +15,8 @@ const scannedShare = 3
 // listPage lists or counts actors by key. It leaves out the workers of maps, unless the prefix asks for them.
 func (r *Reader) listPage(pt *apply.Partition, s *search) (*messages.ActorList, error) {
 	ask := s.page.GetList()
-	s.kind, s.counts = ask.GetKind(), ask.GetCount()
+	s.kind = ask.GetKind()
+	s.counts = ask.GetCount()
 	s.behavior = r.env.Cfg.Behaviors[s.kind]
 	s.branches = []index.Branch{{Ranges: []index.Range{keyRange(ask, s.descending)}}}
 	s.setLimit(ask.GetLimit(), ask.GetMerge())

@@ -94,7 +94,8 @@ func (b *block) within(from, to []byte) (first, end int) {
 }
 
 func (b *block) insert(at int, e Entry) {
-	start, rest := b.start(at), e.Text[b.shared:]
+	start := b.start(at)
+	rest := e.Text[b.shared:]
 	b.rests = slices.Insert(b.rests, start, rest...)
 	b.slots = slices.Insert(b.slots, at, slotOf(start, e.Source))
 	for i := at; i < len(b.slots); i++ {
@@ -103,7 +104,8 @@ func (b *block) insert(at int, e Entry) {
 }
 
 func (b *block) delete(at int) {
-	start, end := b.start(at), b.slots[at].end()
+	start := b.start(at)
+	end := b.slots[at].end()
 	b.rests = slices.Delete(b.rests, start, end)
 	b.slots = slices.Delete(b.slots, at, at+1)
 	for i := at; i < len(b.slots); i++ {

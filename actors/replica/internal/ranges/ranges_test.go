@@ -100,7 +100,8 @@ func numberOf(text []byte) (n int) {
 func TestSetMatchesAModel(t *testing.T) {
 	const size = 1500
 	for seed := range uint64(20) {
-		rng, m := rand.New(rand.NewPCG(seed, 0)), newModel(t, size)
+		rng := rand.New(rand.NewPCG(seed, 0))
+		m := newModel(t, size)
 		for range 150 {
 			from := rng.IntN(size)
 			to := min(from+rng.IntN(400), size)
