@@ -42,7 +42,7 @@ func (g *keyGroups) submit(_ context.Context, c *messages.Call, done func(*messa
 		page = &messages.ReadPage{Selection: &messages.ReadPage_List{List: c.GetQuestion().GetList()}}
 	}
 	ask := page.GetList()
-	end := (c.GetPartition()+7)/8*8
+	end := (c.GetPartition() + 7) / 8 * 8
 	last := min(end, c.GetPartition()+uint64(ask.GetMerge().GetOthers()))
 	limit := int(ask.GetMerge().GetLimit())
 	if g.rng != nil {

@@ -57,7 +57,7 @@ type listing struct {
 // keyRange returns the keys that a list selects.
 func keyRange(ask *messages.ListActors, descending bool) index.Range {
 	from := max(ask.GetPrefix(), ask.GetFirst())
-	to := ask.GetPrefix()+apply.AfterAllKeys
+	to := ask.GetPrefix() + apply.AfterAllKeys
 	if last := ask.GetLast(); last != "" {
 		to = min(to, last+"\x00")
 	}
