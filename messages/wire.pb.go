@@ -1731,7 +1731,7 @@ type ReadActor struct {
 	Key   string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// Asks for ActorState.related. Only nodes may set it, because the answer names actors of other kinds.
 	Related bool `protobuf:"varint,220,opt,name=related,proto3" json:"related,omitempty"`
-	// Asks for ActorState.entries.
+	// Asks for ActorState.entries, and no other field. It needs related, which only nodes may set.
 	Entries       *ReadEntries `protobuf:"bytes,3,opt,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
