@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -27,6 +28,8 @@ type gathering struct {
 	// span is the partitions that may have actors of the list.
 	span  span
 	parts []*part
+	// planned is nil, or has the expected number of the page's actors by the first partition of each answer.
+	planned map[uint64]int
 	// count is the sum of the answers to the current question. lag is the largest lag of all answers, and answered the time of the
 	// newest one.
 	count    uint64
@@ -62,6 +65,9 @@ func newGathering(question pageQuestion, partitions uint32) *gathering {
 }
 
 func (g *gathering) run(ctx context.Context) (*Listing, error) {
+	if err := g.plan(ctx); err != nil {
+		return nil, err
+	}
 	found, err := g.collectFromAnyIndex(ctx)
 	if err != nil {
 		return nil, err
@@ -69,28 +75,52 @@ func (g *gathering) run(ctx context.Context) (*Listing, error) {
 	return g.listing(found), nil
 }
 
-// skip moves the start of the page past some actors, and returns how many there were. It reads only their positions.
-func (g *gathering) skip(ctx context.Context, offset int) (skipped int, err error) {
-	if offset == 0 {
-		return 0, nil
+// plannedMargin is the number of spare states from one group that cost more than a further question to it.
+const plannedMargin = 6
+
+// plan finds out how many actors of a long page each group has, so that few states are read in vain. The result is only a hint.
+func (g *gathering) plan(ctx context.Context) error {
+	size := g.question.reader.groups.within(g.span)[0].size()
+	if !g.question.page.GetStates() || g.share(size)-g.limit*size/g.span.size() <= plannedMargin {
+		return nil
 	}
-	page, limit := g.question.page, g.limit
-	defer func() { g.question.page, g.limit = page, limit }()
-	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
+	positions, err := g.positions(ctx, g.limit)
+	if err != nil || len(positions) == 0 {
+		return err
+	}
+	last := positions[len(positions)-1].GetPosition()
+	g.planned = map[uint64]int{}
+	for _, p := range g.parts {
+		g.planned[p.first] += g.countUpTo(p.found.GetActors(), last)
+	}
+	return nil
+}
+
+// skip moves the start of the page past some actors, and returns how many there were.
+func (g *gathering) skip(ctx context.Context, offset int) (skipped int, err error) {
 	for skipped < offset {
-		g.limit = min(offset-skipped, protocol.PositionsMax)
-		found, err := g.collectFromAnyIndex(ctx)
-		if err != nil || len(found) == 0 {
+		step := min(offset-skipped, protocol.PositionsMax)
+		positions, err := g.positions(ctx, step)
+		if err != nil || len(positions) == 0 {
 			return skipped, err
 		}
-		n := min(len(found), g.limit)
-		g.after = found[n-1].GetPosition()
-		skipped += n
-		if n < g.limit {
+		g.after = positions[len(positions)-1].GetPosition()
+		skipped += len(positions)
+		if len(positions) < step {
 			break
 		}
 	}
 	return skipped, nil
+}
+
+// positions returns the positions of the next actors, up to a count. It reads no state.
+func (g *gathering) positions(ctx context.Context, count int) ([]*messages.FoundActor, error) {
+	page, limit := g.question.page, g.limit
+	defer func() { g.question.page, g.limit = page, limit }()
+	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
+	g.limit = count
+	found, err := g.collectFromAnyIndex(ctx)
+	return found[:min(len(found), count)], err
 }
 
 // countAll counts the actors of all pages, after the page was collected. It uses the page's index.
@@ -127,7 +157,8 @@ func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error)
 	g.parts, g.count = nil, 0
 	stateBytes := min(actors.PageBytesMax, 2*actors.PageBytesMax/g.span.size())
 	for _, s := range g.question.reader.groups.within(g.span) {
-		g.parts = append(g.parts, &part{portion: portion{span: s, after: g.after, each: g.share(1), stateBytes: stateBytes}})
+		first := portion{span: s, after: g.after, limit: g.expected(s), each: g.share(1), stateBytes: stateBytes}
+		g.parts = append(g.parts, &part{portion: first})
 	}
 	for {
 		if err := g.readAll(ctx); err != nil {
@@ -141,6 +172,20 @@ func (g *gathering) collect(ctx context.Context) ([]*messages.FoundActor, error)
 			return found, err
 		}
 	}
+}
+
+// expected returns how many actors to request from a group at first.
+func (g *gathering) expected(s span) int {
+	if g.planned == nil {
+		return g.share(s.size())
+	}
+	count := 1 // shows that the group has no further actor of the page
+	for first, planned := range g.planned {
+		if s.first <= first && first <= s.last {
+			count += planned
+		}
+	}
+	return min(count, g.limit)
 }
 
 // share returns how many actors to request from a number of partitions. Each further actor costs the read and the transfer of a
@@ -181,15 +226,18 @@ func (g *gathering) widen(found []*messages.FoundActor) (open bool, err error) {
 			p.stateBytes = max(need, min(2*need, actors.PageBytesMax)) // they may grow meanwhile
 			p.found, open = nil, true
 		case len(next) > 0 && (last == nil || g.compare(next, last) < 0):
-			known, _ := slices.BinarySearchFunc(found, next, func(f *messages.FoundActor, next []byte) int {
-				return g.compare(f.GetPosition(), next)
-			})
-			rest := portion{span: p.span, after: next, each: g.limit - known, stateBytes: p.stateBytes}
+			left := g.limit - g.countUpTo(found, next)
+			rest := portion{span: p.span, after: next, limit: left, each: left, stateBytes: p.stateBytes}
 			g.parts = append(g.parts, &part{portion: rest})
 			p.found.Next, open = nil, true
 		}
 	}
 	return open, nil
+}
+
+// countUpTo counts the sorted actors up to a position.
+func (g *gathering) countUpTo(found []*messages.FoundActor, position []byte) int {
+	return sort.Search(len(found), func(i int) bool { return g.compare(found[i].GetPosition(), position) > 0 })
 }
 
 // statesOnPage returns the size of a part's states up to a position, and whether it lacks any.

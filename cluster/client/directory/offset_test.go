@@ -101,6 +101,9 @@ func TestOffsetsAndTotalsMatchAModel(t *testing.T) {
 			g.rng = rng
 		}
 		q := actors.ListQuery{Kind: "k", Limit: 1 + rng.IntN(20), Offset: rng.IntN(70), Descending: rng.IntN(2) == 0, WithTotal: true}
+		if seed%5 == 0 {
+			q.States, q.Limit = true, 3*q.Limit
+		}
 		keys := slices.Clone(g.keys)
 		if q.Descending {
 			slices.Reverse(keys)
@@ -136,6 +139,22 @@ func TestPagesFetchFewActorsBeyondTheirOwn(t *testing.T) {
 	}
 	if g.described > limit*pages*3/2 || g.questions > 3*pages+pages/10 {
 		t.Errorf("%d pages took %d questions and %d actors", pages, g.questions, g.described)
+	}
+}
+
+func TestLongPagesReadOneSpareStateInEachGroup(t *testing.T) {
+	const pages = 20
+	for limit, want := range map[int]struct{ questions, spare int }{10: {3, 12}, 100: {6, 3}} {
+		g, r := newKeyGroups(limit * (pages + 2))
+		q := actors.ListQuery{Kind: "k", Limit: limit, States: true}
+		q.After = checkPage(t, r, q, g.keys).Next // the reader learns the groups
+		g.questions, g.described = 0, 0
+		for i := range pages {
+			q.After = checkPage(t, r, q, g.keys[(i+1)*limit:]).Next
+		}
+		if g.described > pages*(limit+want.spare) || g.questions/pages != want.questions {
+			t.Errorf("%d pages of %d took %d questions and %d actors", pages, limit, g.questions, g.described)
+		}
 	}
 }
 

@@ -28,8 +28,9 @@ type pageQuestion struct {
 type portion struct {
 	span
 	after []byte
-	// each limits the actors of each partition on an older node, and stateBytes the states of each partition.
-	each, stateBytes int
+	// limit is that of the actors, and each that of each partition's actors on an older node. stateBytes limits the states of
+	// each partition.
+	limit, each, stateBytes int
 }
 
 func (q *pageQuestion) counts() bool {
@@ -38,14 +39,14 @@ func (q *pageQuestion) counts() bool {
 
 func (q *pageQuestion) filters() bool { return q.page.GetFind() != nil }
 
-// submit asks for up to limit actors of a portion.
-func (q *pageQuestion) submit(ctx context.Context, want portion, limit int, done func(*messages.Reply)) {
+// submit asks for the first actors of a portion.
+func (q *pageQuestion) submit(ctx context.Context, want portion, done func(*messages.Reply)) {
 	left := time.Until(q.deadline)
 	if left < 0 {
 		done(&messages.Reply{Code: actors.CodeUnavailable, Message: "the list timed out before it had read all partitions"})
 		return
 	}
-	q.reader.submit(ctx, callOf(want.first, q.message(want, limit), q.fresh, left), done)
+	q.reader.submit(ctx, callOf(want.first, q.message(want), q.fresh, left), done)
 }
 
 // decode returns the answer for a portion, in the form of a lookup's.
@@ -59,7 +60,7 @@ func (q *pageQuestion) decode(want portion, reply *messages.Reply) (*messages.Fo
 		err = q.decodeList(reply, partition, found)
 	}
 	if err != nil {
-		return nil, explainOlderNode(err, partition, q.message(want, 0))
+		return nil, explainOlderNode(err, partition, q.message(want))
 	}
 	if q.page.GetFind().GetOrderBy() != "" && !found.GetOrdered() {
 		return nil, olderNode(partition, lacksOrders)
@@ -101,12 +102,12 @@ func (q *pageQuestion) decodeList(reply *messages.Reply, partition uint64, found
 }
 
 // message returns the question for a portion. Without options, older nodes understand the question.
-func (q *pageQuestion) message(want portion, limit int) *messages.Question {
+func (q *pageQuestion) message(want portion) *messages.Question {
 	page := &messages.ReadPage{
 		Descending: q.page.GetDescending(), States: q.page.GetStates(), StateBytes: uint32(want.stateBytes),
 		PositionsOnly: q.page.GetPositionsOnly(),
 	}
-	merge := &messages.MergePartitions{Others: uint32(want.size() - 1), Limit: uint32(limit)}
+	merge := &messages.MergePartitions{Others: uint32(want.size() - 1), Limit: uint32(want.limit)}
 	question := &messages.Question{}
 	if ask := q.page.GetFind(); ask != nil {
 		find := &messages.FindActors{

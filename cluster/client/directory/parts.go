@@ -26,7 +26,7 @@ func (g *gathering) readAll(ctx context.Context) error {
 		for ; asked < parallelMax && len(open) > 0; open = open[1:] {
 			p := open[0]
 			asked++
-			g.question.submit(asking, p.portion, max(p.each, g.share(p.size())), func(r *messages.Reply) {
+			g.question.submit(asking, p.portion, func(r *messages.Reply) {
 				p.reply = r
 				replies <- p
 			})
@@ -69,6 +69,9 @@ func (g *gathering) take(p *part) (open []*part, err error) {
 	g.lag = max(g.lag, reply.GetLagMs())
 	p.found = found
 	rest := p.narrow()
+	for _, other := range rest {
+		other.limit = min(other.limit, max(other.each, g.share(other.size())))
+	}
 	g.parts = append(g.parts, rest...)
 	for _, p := range append(rest, p) {
 		g.count += p.found.GetCount()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/examples/orders/orderspb"
 	"github.com/ringmaster/ringmaster/internal/load"
 	"github.com/ringmaster/ringmaster/messages"
@@ -138,6 +140,12 @@ func placeCall(number int) *messages.Call {
 // placeOrders places the orders with from <= number < to.
 func (n *nodes) placeOrders(from, to int) {
 	n.callEach(to-from, valueBytes, func(i int) *messages.Call { return placeCall(from + i) })
+	c := n.dial()
+	defer c.Close()
+	n.until("the indexes", time.Minute, func() bool {
+		indexes, err := c.Indexes(n.b.Context(), "purchase")
+		return err == nil && !slices.ContainsFunc(indexes, func(x directory.Index) bool { return x.State != directory.IndexReady })
+	})
 }
 
 func (n *nodes) reportPages(kinds ...pageKind) {
