@@ -1264,8 +1264,8 @@ type ReadPage struct {
 	States bool `protobuf:"varint,4,opt,name=states,proto3" json:"states,omitempty"`
 	// The limit for the states of each partition. Merged partitions pool it, up to the size of a page.
 	StateBytes uint32 `protobuf:"varint,5,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
-	// Asks for the actors' positions instead of the actors, for an offset. The limit is then 10,000. Nodes before 0.7.0
-	// answer with actors.
+	// Asks for the actors' positions instead of the actors. The limit is then 10,000. With states, an answer that
+	// reaches the end of the list has actors anyway, as do all answers of nodes before 0.7.0.
 	PositionsOnly bool `protobuf:"varint,6,opt,name=positions_only,json=positionsOnly,proto3" json:"positions_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -97,7 +97,7 @@ func (c *Client) checkList(partition uint64, b *actors.Behavior) {
 	if err != nil {
 		return // the first key follows the last one, or a filter can't name a value
 	}
-	page.PositionsOnly = !page.GetStates() && c.rng.IntN(5) == 0
+	page.PositionsOnly = c.rng.IntN(5) == 0
 	page.StateBytes = actors.TurnBytesMax
 	call := &messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Page{Page: page}}}
 	c.widen(call)
@@ -200,7 +200,7 @@ func (env *clientEnv) compareList(b *actors.Behavior, call *messages.Call, at ui
 	case page.GetFind().GetCount() || page.GetList().GetCount():
 		got = append(got, fmt.Sprint(found.GetCount(), " actors"))
 		want = append(want, fmt.Sprint(len(positions), " actors"))
-	case page.GetPositionsOnly():
+	case len(found.GetPositions()) > 0:
 		for _, position := range found.GetPositions() {
 			got = append(got, string(position))
 		}

@@ -107,7 +107,7 @@ func (o *owner) drawList() (q actors.ListQuery, keys []string) {
 func (o *owner) checkPage() {
 	q, keys := o.drawList()
 	q.Kind = "profile"
-	q.Limit = 1 + o.rng.IntN(8)
+	q.Limit = 1 + o.rng.IntN(8) + o.rng.IntN(4)/3*60
 	q.Offset = o.rng.IntN(2) * o.rng.IntN(len(keys)+3)
 	q.States = o.rng.IntN(2) == 0
 	q.WithTotal = true

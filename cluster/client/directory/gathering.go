@@ -65,62 +65,59 @@ func newGathering(question pageQuestion, partitions uint32) *gathering {
 }
 
 func (g *gathering) run(ctx context.Context) (*Listing, error) {
-	if err := g.plan(ctx); err != nil {
-		return nil, err
-	}
+	// The first round of a long page may return only positions. They show how many states to request from each group.
+	g.question.page.PositionsOnly = g.question.page.GetStates() && g.margin() > plannedMargin
 	found, err := g.collectFromAnyIndex(ctx)
+	g.question.page.PositionsOnly = false
+	if err == nil && slices.ContainsFunc(found, func(f *messages.FoundActor) bool { return f.GetActor() == nil }) {
+		g.plan(found[min(len(found), g.limit)-1].GetPosition())
+		found, err = g.collectFromAnyIndex(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return g.listing(found), nil
 }
 
-// plannedMargin is the number of spare states from one group that cost more than a further question to it.
+// plannedMargin is the number of spare states from one group that cost about as much as a further question to it.
 const plannedMargin = 6
 
-// plan finds out how many actors of a long page each group has, so that few states are read in vain. The result is only a hint.
-func (g *gathering) plan(ctx context.Context) error {
+// margin returns how many actors a group's share has beyond their expected number.
+func (g *gathering) margin() int {
 	size := g.question.reader.groups.within(g.span)[0].size()
-	if !g.question.page.GetStates() || g.share(size)-g.limit*size/g.span.size() <= plannedMargin {
-		return nil
-	}
-	positions, err := g.positions(ctx, g.limit)
-	if err != nil || len(positions) == 0 {
-		return err
-	}
-	last := positions[len(positions)-1].GetPosition()
+	return g.share(size) - g.limit*size/g.span.size()
+}
+
+// plan records how many actors each group has up to the last position of the page. That is only a hint, because actors change.
+func (g *gathering) plan(last []byte) {
 	g.planned = map[uint64]int{}
 	for _, p := range g.parts {
 		g.planned[p.first] += g.countUpTo(p.found.GetActors(), last)
 	}
-	return nil
 }
 
-// skip moves the start of the page past some actors, and returns how many there were.
+// skip moves the start of the page past some actors, and returns how many there were. It reads only their positions.
 func (g *gathering) skip(ctx context.Context, offset int) (skipped int, err error) {
+	if offset == 0 {
+		return 0, nil
+	}
+	page, limit := g.question.page, g.limit
+	defer func() { g.question.page, g.limit = page, limit }()
+	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
 	for skipped < offset {
-		step := min(offset-skipped, protocol.PositionsMax)
-		positions, err := g.positions(ctx, step)
-		if err != nil || len(positions) == 0 {
+		g.limit = min(offset-skipped, protocol.PositionsMax)
+		found, err := g.collectFromAnyIndex(ctx)
+		if err != nil || len(found) == 0 {
 			return skipped, err
 		}
-		g.after = positions[len(positions)-1].GetPosition()
-		skipped += len(positions)
-		if len(positions) < step {
+		n := min(len(found), g.limit)
+		g.after = found[n-1].GetPosition()
+		skipped += n
+		if n < g.limit {
 			break
 		}
 	}
 	return skipped, nil
-}
-
-// positions returns the positions of the next actors, up to a count. It reads no state.
-func (g *gathering) positions(ctx context.Context, count int) ([]*messages.FoundActor, error) {
-	page, limit := g.question.page, g.limit
-	defer func() { g.question.page, g.limit = page, limit }()
-	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
-	g.limit = count
-	found, err := g.collectFromAnyIndex(ctx)
-	return found[:min(len(found), count)], err
 }
 
 // countAll counts the actors of all pages, after the page was collected. It uses the page's index.

@@ -67,7 +67,7 @@ func (g *keyGroups) submit(_ context.Context, c *messages.Call, done func(*messa
 		keys, list.More, list.NextAfter = keys[:limit], true, keys[limit-1]
 	}
 	for _, key := range keys {
-		if page.GetPositionsOnly() && !g.older {
+		if page.GetPositionsOnly() && !g.older && (list.GetMore() || !page.GetStates()) {
 			list.Positions = append(list.Positions, []byte(key))
 		} else {
 			list.Actors = append(list.Actors, &messages.ListedActor{Key: key})
@@ -154,6 +154,17 @@ func TestLongPagesReadOneSpareStateInEachGroup(t *testing.T) {
 		}
 		if g.described > pages*(limit+want.spare) || g.questions/pages != want.questions {
 			t.Errorf("%d pages of %d took %d questions and %d actors", pages, limit, g.questions, g.described)
+		}
+	}
+}
+
+func TestShortListTakesOneRoundWhateverItsLimit(t *testing.T) {
+	g, r := newKeyGroups(5)
+	for range 2 { // the reader learns the groups from the first page
+		g.questions = 0
+		checkPage(t, r, actors.ListQuery{Kind: "k", Limit: 1000, States: true}, g.keys)
+		if g.questions != 3 {
+			t.Errorf("the page took %d questions", g.questions)
 		}
 	}
 }

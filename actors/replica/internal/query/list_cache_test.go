@@ -86,6 +86,19 @@ func TestCachedListsReadOnlyTheStatesOfTheirPage(t *testing.T) {
 	}
 }
 
+func TestShortListHasItsStatesWithoutASecondQuestion(t *testing.T) {
+	tb := newFilledGroup(t, 10, shared.Limits{})
+	tb.positionsOnly = true
+	for _, where := range []string{"", "message = a"} {
+		for limit, wantGets := range map[int]int{9: 0, 10: 10} {
+			found, reads := tb.readsOf(actors.ListQuery{Where: where, States: true, Limit: limit})
+			if hasState := found.GetActors()[0].GetActor().GetState() != nil; reads.gets != wantGets || hasState != (wantGets > 0) {
+				t.Errorf("%q, limit %d: %d reads returned %v", where, limit, reads.gets, found)
+			}
+		}
+	}
+}
+
 func TestLargePageOfKeysScansThePartitions(t *testing.T) {
 	tb := newFilledGroup(t, 400, shared.Limits{})
 	found, reads := tb.readsOf(actors.ListQuery{Limit: scannedShare * groupSize})

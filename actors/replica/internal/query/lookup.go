@@ -71,7 +71,7 @@ func (r *Reader) findIn(span []*apply.Partition, s *search) (found *messages.Fou
 			return nil, 0, err
 		}
 	}
-	if s.page.GetPositionsOnly() {
+	if s.answersPositions(&all) {
 		found.Positions = s.positions(&all)
 	} else {
 		listed, err := s.actors(&all, covered)

@@ -26,7 +26,7 @@ func (r *Reader) listPage(pt *apply.Partition, s *search) (*messages.ActorList, 
 	}
 	list := &messages.ActorList{Count: all.count, Bounded: true}
 	switch {
-	case s.page.GetPositionsOnly():
+	case s.answersPositions(&all):
 		list.Positions = s.positions(&all)
 	case s.page.GetStates() && len(all.hits) > 0 && s.behavior == nil:
 		err = noBehavior(pt, s.kind)

@@ -73,6 +73,12 @@ func (b *scanBudget) cost(scanRows int) int {
 	return scanRows - b.entries.Rows + scanRows - b.loads.Rows + seekRows*(1+scanRows-b.states.Rows)
 }
 
+// answersPositions reports whether a portion's answer has positions instead of actors. A caller that also wants states gets those
+// of a complete portion at once, because it will need them all.
+func (s *search) answersPositions(all *portion) bool {
+	return s.page.GetPositionsOnly() && (!s.page.GetStates() || len(all.next) > 0)
+}
+
 // positions returns the positions of a portion's hits. It ends the portion where the answer is full.
 func (s *search) positions(all *portion) [][]byte {
 	positions := make([][]byte, 0, len(all.hits))
