@@ -51,6 +51,9 @@ func parseFilter(filter string) ([]condition, error) {
 		if s.rest == "" {
 			return conditions, nil
 		}
+		if s.keyword("or") {
+			return nil, errors.New(`a filter has no "or"; for several values of one field, write FIELD in (a, b)`)
+		}
 		if !s.keyword("and") {
 			return nil, s.expected(`"and" or the end (quote values that contain spaces)`)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // parseOrder returns the names of the fields in an order, such as "status, placed".
-func parseOrder(state protoreflect.MessageDescriptor, order string) (names []string, err error) {
+func parseOrder(state protoreflect.MessageDescriptor, indexes []*Index, order string) (names []string, err error) {
 	for path := range strings.SplitSeq(order, ",") {
 		path = strings.TrimSpace(path)
 		if strings.HasPrefix(path, "-") || len(strings.Fields(path)) != 1 {
@@ -18,28 +18,37 @@ func parseOrder(state protoreflect.MessageDescriptor, order string) (names []str
 		}
 		name, _, _, err := resolve(state, path)
 		if err != nil {
-			return nil, fmt.Errorf("%w or order: %w", ErrNoIndex, err)
+			return nil, fmt.Errorf("%w or order: %w; %s", ErrNoIndex, err, listOf(indexes))
 		}
 		names = append(names, name)
 	}
 	return names, nil
 }
 
-// sortsBy reports whether the index returns the matches of a filter that it fits in an order.
-func (x *Index) sortsBy(order []string, byField map[string][]condition) bool {
-	open := x.names
-	for ; len(open) > 0; open = open[1:] {
-		conditions := byField[open[0]]
+// sortsBy reports whether the index can return the matches of a filter that it fits in an order. That order starts after the
+// first unsorted fields, which the filter fixes.
+func (x *Index) sortsBy(order []string, byField map[string][]condition) (unsorted int, ok bool) {
+	// If all matches have the same value in a field, it does not matter whether the order names that field.
+	constant := map[string]bool{}
+	for _, name := range x.names {
+		conditions := byField[name]
 		i := slices.IndexFunc(conditions, func(c condition) bool { return c.operator == oneOf })
 		if i < 0 {
 			break
 		}
-		// All matches have the same value, so the order may name the field too.
-		if len(conditions[i].values) <= 1 {
-			order = slices.DeleteFunc(slices.Clone(order), func(name string) bool { return name == open[0] })
+		constant[name] = len(conditions[i].values) <= 1
+		unsorted++
+	}
+	varying := func(names []string) []string {
+		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return constant[name] })
+	}
+	order = varying(order)
+	for ; unsorted >= 0; unsorted-- {
+		if sorted := varying(x.names[unsorted:]); len(order) <= len(sorted) && slices.Equal(order, sorted[:len(order)]) {
+			return unsorted, true
 		}
 	}
-	return len(order) <= len(open) && slices.Equal(order, open[:len(order)])
+	return 0, false
 }
 
 // orderError is an [ErrNoIndex] for an order.

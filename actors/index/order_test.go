@@ -32,6 +32,8 @@ func TestOrderSelectsTheIndex(t *testing.T) {
 		{"string > a", "string,seen_at", "string,seen_at"},
 		{"string = a and int32 > 1", "int32,bool", "string,int32,bool"},
 		{"string in (a, b) and int32 in (1, 2)", "bool", "string,int32,bool"},
+		{"string in (a, b)", "string,seen_at", "string,seen_at"},
+		{"string in (a, b) and int32 = 1", "string,bool", "string,int32,bool"},
 		{"tags = a", "int64", "tags,int64"},
 	} {
 		s, err := Select(stateType, orderedIndexes(), &messages.FindActors{Where: test.where, OrderBy: test.order}, false)
@@ -54,10 +56,11 @@ func TestOrderErrorsNameTheCause(t *testing.T) {
 		{"", "int32,int32", "no index fits the order", true},
 		{"", "tags", "no index fits the order", true},
 		{"string > a", "int32", "no index fits the order", true},
-		{"string in (a, b)", "string", "no index fits the order", true},
+		{"string in (a, b) and int32 in (1, 2)", "string,bool", "no index fits the order", true},
+		{"string = a or string = b", "int32", `has no "or"`, false},
 		{"string = a and int32 > 1", "bool", "no index fits the order", true},
 		{"bool = true", "int32", "compare the first fields", true},
-		{"", "name", `no field "name"`, true},
+		{"", "name", `no field "name"; the kind has indexes on (tags,int64)`, true},
 		{"", "-int32", "is not an order", false},
 		{"", "int32 desc", "is not an order", false},
 		{"", "int32,", "is not an order", false},

@@ -41,57 +41,87 @@ func Plan(state protoreflect.MessageDescriptor, indexes []*Index, filter string,
 	return &s.Branches[0].Ranges[0], nil
 }
 
-// choose returns the index for a lookup, and the comparisons of its first fields.
-func choose(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors) (*Index, [][]comparison, error) {
-	var conditions []condition
-	var err error
-	if ask.GetWhere() != "" || ask.GetOrderBy() == "" {
-		conditions, err = parseFilter(ask.GetWhere())
-	}
+// choice is the index for a lookup.
+type choice struct {
+	*Index
+	// compared has the comparisons of its first fields.
+	compared [][]comparison
+	// unsorted is the number of first fields that don't count for the order, as far as the filter fixes them.
+	unsorted int
+}
+
+// choose returns the first index that fits a lookup's filter and order, or that of its cursor.
+func choose(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors) (*choice, error) {
+	byField, err := conditionsOf(state, indexes, ask)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	var fitting []*choice
+	for _, x := range indexes {
+		if x.fits(byField) {
+			fitting = append(fitting, &choice{Index: x, unsorted: FieldsMax})
+		}
+	}
+	if len(fitting) == 0 && len(byField) > 0 {
+		return nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
+	}
+	if ask.GetOrderBy() != "" {
+		order, err := parseOrder(state, indexes, ask.GetOrderBy())
+		if err != nil {
+			return nil, err
+		}
+		fitting = slices.DeleteFunc(fitting, func(c *choice) bool {
+			var sorts bool
+			c.unsorted, sorts = c.sortsBy(order, byField)
+			return !sorts
+		})
+		if len(fitting) == 0 {
+			return nil, &orderError{strings.Join(order, ","), indexes}
+		}
+	}
+	c := fitting[max(0, slices.IndexFunc(fitting, func(c *choice) bool { return bytes.HasPrefix(ask.GetAfter(), Prefix(c.ID)) }))]
+	return c, c.compare(byField)
+}
+
+// conditionsOf returns the conditions of a lookup's filter by their fields. Only a lookup with an order may have none.
+func conditionsOf(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors) (map[string][]condition, error) {
 	byField := map[string][]condition{}
+	if ask.GetWhere() == "" && ask.GetOrderBy() != "" {
+		return byField, nil
+	}
+	conditions, err := parseFilter(ask.GetWhere())
+	if err != nil {
+		return nil, err
+	}
 	for _, c := range conditions {
 		name, _, _, err := resolve(state, c.field)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w: %w; %s", ErrNoIndex, err, describe(indexes))
+			return nil, fmt.Errorf("%w: %w; %s", ErrNoIndex, err, describe(indexes))
 		}
 		byField[name] = append(byField[name], c)
 	}
-	fitting := slices.DeleteFunc(slices.Clone(indexes), func(x *Index) bool { return !x.fits(byField) })
-	if len(fitting) == 0 && len(conditions) > 0 {
-		return nil, nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
-	}
-	if ask.GetOrderBy() != "" {
-		order, err := parseOrder(state, ask.GetOrderBy())
+	return byField, nil
+}
+
+// compare encodes the conditions for the chosen index.
+func (c *choice) compare(byField map[string][]condition) (err error) {
+	if c.Fields[0].GetRepeated() {
+		c.Index, err = c.forElement(byField[c.names[0]])
 		if err != nil {
-			return nil, nil, err
-		}
-		fitting = slices.DeleteFunc(fitting, func(x *Index) bool { return !x.sortsBy(order, byField) })
-		if len(fitting) == 0 {
-			return nil, nil, &orderError{strings.Join(order, ","), indexes}
+			return err
 		}
 	}
-	after := ask.GetAfter()
-	x := fitting[max(0, slices.IndexFunc(fitting, func(x *Index) bool { return bytes.HasPrefix(after, Prefix(x.ID)) }))]
-	if x.Fields[0].GetRepeated() {
-		x, err = x.forElement(byField[x.names[0]])
-		if err != nil {
-			return nil, nil, err
-		}
-	}
-	fields := make([][]comparison, len(byField))
-	for i := range fields {
-		for _, c := range byField[x.names[i]] {
-			encoded, err := c.encode(x, i)
+	c.compared = make([][]comparison, len(byField))
+	for i := range c.compared {
+		for _, condition := range byField[c.names[i]] {
+			encoded, err := condition.encode(c.Index, i)
 			if err != nil {
-				return nil, nil, err
+				return err
 			}
-			fields[i] = append(fields[i], encoded)
+			c.compared[i] = append(c.compared[i], encoded)
 		}
 	}
-	return x, fields, nil
+	return nil
 }
 
 func describe(indexes []*Index) string {

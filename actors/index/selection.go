@@ -22,10 +22,10 @@ const merged = present + 1
 var errForeignCursor = errors.New("the cursor belongs to another filter or index; start again with the first page")
 
 // Selection is the entries of an index that match a filter. A lookup returns them in the order of
-// their positions: by the fields that the filter does not fix with = or "in", then by key.
+// their positions: by the fields that the filter does not fix with = or "in", then by key. An order can make fixed fields count too.
 type Selection struct {
 	Index *Index
-	// Branches holds one branch for each combination of the fixed values. A lookup merges them.
+	// Branches holds one branch for each combination of the fixed values that don't count. A lookup merges them.
 	// There is at least one.
 	Branches []Branch
 }
@@ -44,11 +44,11 @@ func (b *Branch) Position(entry []byte) []byte { return slices.Concat(b.tag, ent
 // Select returns the entries that answer a lookup, in the first index that fits its filter and order. They
 // follow ask.After, if it is a position. The index of a position, or of a [Prefix], takes precedence.
 func Select(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors, descending bool) (*Selection, error) {
-	x, fields, err := choose(state, indexes, ask)
+	x, err := choose(state, indexes, ask)
 	if err != nil {
 		return nil, err
 	}
-	branches, err := x.branches(fields)
+	branches, err := x.branches()
 	if err != nil {
 		return nil, err
 	}
@@ -65,18 +65,25 @@ func Select(state protoreflect.MessageDescriptor, indexes []*Index, ask *message
 			return nil, err
 		}
 	}
-	return &Selection{x, branches}, nil
+	return &Selection{x.Index, branches}, nil
 }
 
-// branches returns the branches for the comparisons of the first fields, in ascending order.
-func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
+// fixedValues is a combination of the values that a filter fixes.
+type fixedValues struct {
+	// prefix starts their entries. Its first unsorted bytes don't count for the order.
+	prefix   []byte
+	unsorted int
+}
+
+// branches returns the branches of the lookup, in ascending order.
+func (c *choice) branches() ([]Branch, error) {
 	tooMany := func() error {
 		return fmt.Errorf(`the filter selects more than %d ranges of the index: `+
 			`lists after "in" multiply them, and != splits each; use fewer values`, RangesMax)
 	}
-	prefixes := [][]byte{Prefix(x.ID)}
+	combinations := []fixedValues{{Prefix(c.ID), IDBytes}}
 	var open []comparison // the comparisons of the last field, unless that field is fixed too
-	for _, comparisons := range fields {
+	for field, comparisons := range c.compared {
 		i := slices.IndexFunc(comparisons, func(c comparison) bool { return c.operator == oneOf })
 		if i < 0 {
 			open = comparisons
@@ -85,28 +92,40 @@ func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
 		values := slices.DeleteFunc(slices.Clone(comparisons[i].values), func(value []byte) bool {
 			return slices.ContainsFunc(comparisons, func(c comparison) bool { return !c.holds(value) })
 		})
-		if len(prefixes)*len(values) > RangesMax {
+		if len(combinations)*len(values) > RangesMax {
 			return nil, tooMany()
 		}
-		var longer [][]byte
-		for _, prefix := range prefixes {
+		var longer []fixedValues
+		for _, fixed := range combinations {
 			for _, value := range values {
-				longer = append(longer, slices.Concat(prefix, value))
+				next := fixedValues{slices.Concat(fixed.prefix, value), fixed.unsorted}
+				if field < c.unsorted {
+					next.unsorted = len(next.prefix)
+				}
+				longer = append(longer, next)
 			}
 		}
-		prefixes = longer
+		combinations = longer
 	}
-	// The hash tells the cursors of different filters apart.
+	// The hash tells the cursors of different filters and orders apart.
 	hash := fnv.New32a()
-	_, _ = hash.Write(slices.Concat(prefixes...)) // a hash accepts every write
-	tag := hash.Sum(append(Prefix(x.ID), merged))
 	var branches []Branch
-	for _, fixed := range prefixes {
-		ranges := x.ranges(fixed, open)
-		if len(prefixes)*len(ranges) > RangesMax {
+	for _, fixed := range combinations {
+		ranges := c.ranges(fixed.prefix, open)
+		if len(combinations)*len(ranges) > RangesMax {
 			return nil, tooMany()
 		}
-		branches = append(branches, Branch{ranges, fixed, tag})
+		unsorted := fixed.prefix[:fixed.unsorted]
+		_, _ = hash.Write(unsorted) // a hash accepts every write
+		if last := len(branches) - 1; last >= 0 && bytes.Equal(branches[last].fixed, unsorted) {
+			branches[last].Ranges = append(branches[last].Ranges, ranges...)
+		} else {
+			branches = append(branches, Branch{Ranges: ranges, fixed: unsorted})
+		}
+	}
+	tag := hash.Sum(append(Prefix(c.ID), merged))
+	for i := range branches {
+		branches[i].tag = tag
 	}
 	return branches, nil
 }

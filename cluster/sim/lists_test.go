@@ -70,6 +70,9 @@ func (o *owner) drawList() (q actors.ListQuery, keys []string) {
 	byAge := func(a, b string) int {
 		return cmp.Or(cmp.Compare(o.profiles[a].GetAge(), o.profiles[b].GetAge()), cmp.Compare(a, b))
 	}
+	byCountry := func(a, b string) int {
+		return cmp.Or(cmp.Compare(o.profiles[a].GetCountry(), o.profiles[b].GetCountry()), byAge(a, b))
+	}
 	switch o.rng.IntN(4) {
 	case 0:
 		q.Prefix = o.key()[:len(o.name)+o.rng.IntN(2)]
@@ -85,9 +88,7 @@ func (o *owner) drawList() (q actors.ListQuery, keys []string) {
 		q.Where = fmt.Sprintf("country starts with %q", o.name)
 		q.OrderBy = "country, age"
 		selects = func(string) bool { return true }
-		order = func(a, b string) int {
-			return cmp.Or(cmp.Compare(o.profiles[a].GetCountry(), o.profiles[b].GetCountry()), byAge(a, b))
-		}
+		order = byCountry
 	default:
 		countries := []string{o.country(), o.country(), o.country()}
 		for i := range []int{0, 0, 0, 150}[o.rng.IntN(4)] {
@@ -97,6 +98,9 @@ func (o *owner) drawList() (q actors.ListQuery, keys []string) {
 		q.OrderBy = "age"
 		selects = func(key string) bool { return slices.Contains(countries, o.profiles[key].GetCountry()) }
 		order = byAge
+		if o.rng.IntN(3) == 0 {
+			q.OrderBy, order = "country, age", byCountry
+		}
 	}
 	keys = slices.DeleteFunc(slices.Collect(maps.Keys(o.profiles)), func(key string) bool { return !selects(key) })
 	slices.SortFunc(keys, order)

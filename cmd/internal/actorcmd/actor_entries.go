@@ -64,6 +64,9 @@ func (f *entryFlags) text(p *term.Page, page *apitypes.EntriesView) {
 		if f.from != "" || f.fromHex != "" {
 			where = " from that key on"
 		}
+		if strings.HasPrefix(f.from, "0x") {
+			where += "; --from takes text, so give a key in hexadecimal to --from-hex"
+		}
 		p.Data(term.Printable(page.Kind+"/"+page.Key+" has no entries in the bucket "+page.Bucket) + where)
 		return
 	}

@@ -125,8 +125,10 @@ func (o *listOptions) check(hasKind bool) error {
 		return exit.Errorf(exit.Usage, "--first, --last and --order-by need a kind: ringmaster actors KIND")
 	case (o.descending || o.states) && !isList:
 		return exit.Errorf(exit.Usage, "--descending and --states need a list: give a kind, and leave out --count")
-	case (o.offset > 0 || o.total) && !isList:
-		return exit.Errorf(exit.Usage, "--offset and --total need a list: give a kind, and leave out --count")
+	case (o.offset > 0 || o.total) && !hasKind:
+		return exit.Errorf(exit.Usage, "--offset and --total need a list: give a kind")
+	case (o.offset > 0 || o.total) && o.count:
+		return exit.Errorf(exit.Usage, "--offset and --total need a list: leave out --count")
 	case o.offset > 0 && o.after != "":
 		return exit.Errorf(exit.Usage, "--after continues from the previous page; leave out --offset")
 	case size > queryBytesMax:
@@ -180,12 +182,12 @@ func warnPartial(env *cli.Env, lacks string) {
 	}
 }
 
-// withListHint adds a hint to the error of a list. Errors of filters and orders have their own advice.
+// withListHint adds a hint to the error of a list. Errors of filters, orders and ranges have their own advice.
 func withListHint(err error, kind string, query url.Values) error {
 	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && errtext.UnknownParameter.Starts(p.Message) {
 		return exit.With(p.CommandExitCode(), fmt.Errorf("%w\n  the node runs an older release; upgrade all nodes first", err))
 	}
-	if query.Has("where") || query.Has("order_by") {
+	if query.Has("where") || query.Has("order_by") || (query.Has("first") && query.Has("last")) {
 		return err
 	}
 	return withKindHint(err, kind)

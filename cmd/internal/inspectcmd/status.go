@@ -25,8 +25,8 @@ func Status(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show cluster health",
-		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
-name problems and fixes.
+		Long: `Asks every node what it knows about the cluster, and combines the answers. The
+first line has the verdict; the lines below name problems and fixes.
 
 Exits with 4 if calls fail: the cluster has not formed; a partition has no
 replica, no master, or a master that serves no calls; commands are rejected

@@ -106,6 +106,10 @@ func (tb *table) drawQuery() (q actors.ListQuery, want []string) {
 	}
 	filter := tb.drawFilter()
 	q.Where = strings.Join(filter.conditions, " and ")
+	if first := tb.rng.IntN(2 * len(indexedFields)); first < filter.fixed { // fields after "in" count for the order too
+		q.OrderBy = strings.Join(indexedFields[first:], ",")
+		filter.fixed = first
+	}
 	return q, tb.want(filter)
 }
 
