@@ -95,7 +95,12 @@ func (c *Client) checkList(partition uint64, b *actors.Behavior) {
 	states, least := c.env.committed.StatesAt(partition, b.Kind(), math.MaxUint64)
 	page, err := c.randomQuery(b, states).Question()
 	if err != nil {
-		return // the first key follows the last one, or a filter can't name a value
+		return // the first key follows the last one
+	}
+	if find := page.GetFind(); find != nil {
+		if _, err := b.Select(find, page.GetDescending()); err != nil {
+			return // a state has no value that a filter can name, or an index on a list needs another filter
+		}
 	}
 	page.PositionsOnly = c.rng.IntN(5) == 0
 	page.StateBytes = actors.TurnBytesMax
