@@ -70,6 +70,7 @@ func testListOptionsEqualActorstest(t *testing.T) {
 		{OrderBy: "age", Where: "country = NZ"},
 		{OrderBy: "age", Where: "country in (NZ, AU) and age != 4"},
 		{OrderBy: "age", Where: "country in ()"},
+		{OrderBy: "country", Where: "country in (NZ, AU)"},
 		{Where: emailIn(1000)},
 	} {
 		q.Kind = "profile"
@@ -93,7 +94,7 @@ func compareListErrors(t *testing.T, world *actorstest.World, listers map[string
 		{OrderBy: "visits"},
 		{OrderBy: "nothing"},
 		{OrderBy: "age desc"},
-		{OrderBy: "country", Where: "country in (NZ, AU)"},
+		{OrderBy: "age", Where: "country != NZ"},
 		{OrderBy: "age", Prefix: "p"},
 		{OrderBy: "age", After: "p1"},
 		{Where: "age = 1", Last: "p"},
