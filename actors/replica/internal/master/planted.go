@@ -41,9 +41,11 @@ func plantedScanOutlastsWrite(env *shared.Env) bool  { return env.Planted("scan-
 func plantedSendUngated(env *shared.Env) bool        { return env.Planted("send-ungated") }
 func plantedSendsOvertake(env *shared.Env) bool      { return env.Planted("sends-overtake") }
 func plantedSplitUndrained(env *shared.Env) bool     { return env.Planted("split-undrained") }
+
 func plantedTaskCanceledDelivered(env *shared.Env) bool {
 	return env.Planted("task-canceled-delivered")
 }
+
 func plantedTransactionsAlwaysWait(env *shared.Env) bool {
 	return env.Planted("transactions-always-wait")
 }
