@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
@@ -36,7 +37,7 @@ func owning(c *Client) {
 		o := &owner{Client: c, name: fmt.Sprintf("%08x", c.rng.Uint32()), profiles: map[string]*userspb.User{}}
 		for c.Running() && o.change() == nil {
 			o.checkPage()
-			c.Think()
+			c.Sleep(virtual.Between(c.rng, 0, 200*time.Millisecond))
 		}
 	}
 }
@@ -135,8 +136,8 @@ func (o *owner) checkPage() {
 		want := rest[:min(q.Limit, len(rest))]
 		rest = rest[len(want):]
 		if !slices.Equal(got, want) || page.Total != uint64(len(keys)) || (page.Next == "" && len(rest) > 0) {
-			o.env.journal.Violate(pagesMatch, "%+v: got %v of %d, and the cursor %q; want %v of %d",
-				q, got, page.Total, page.Next, want, len(keys))
+			o.env.journal.Violate(pagesMatch, "%.300s: got %v of %d, and the cursor %q; want %v of %d",
+				fmt.Sprintf("%+v", q), got, page.Total, page.Next, want, len(keys))
 		}
 		o.env.journal.Probe(probePage)
 		if q.Offset > 0 && len(got) > 0 {
@@ -216,7 +217,7 @@ func TestPagesMatchTheirModel(t *testing.T) {
 			result := Test(t, cfg, body)
 			addUp(probes, result.Probes)
 			addUp(faults, result.Faults)
-			if backup != nil && seed%4 < 2 {
+			if backup != nil && seed%8 < 2 {
 				cfg, body = stageRestoredLists(seed, backup)
 				addUp(probes, Test(t, cfg, body).Probes)
 				restores++

@@ -24,7 +24,8 @@ type cachedRead struct {
 	buffer []byte
 }
 
-// read returns the first hits of a search in the whole group, or their count. It returns false if the partitions must answer instead.
+// read returns the first hits of a search in the whole group, or their count. It returns false if the partitions must answer instead,
+// and then leaves them the whole budget for entries.
 func (c *listCache) read(l *cachedList, s *search) (all portion, ok bool) {
 	defer c.trim()
 	r := cachedRead{cache: c, list: l, search: s}
@@ -45,8 +46,8 @@ func (r *cachedRead) count() (all portion, ok bool) {
 			return portion{}, false
 		}
 		all.count += uint64(count)
-		r.left.entries.Rows -= 1 + count/countedPerRow
 	}
+	r.left.entries.Rows -= len(r.branches[0].Ranges) + int(all.count/countedPerRow)
 	return all, true
 }
 

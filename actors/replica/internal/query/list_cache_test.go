@@ -99,6 +99,19 @@ func TestShortListHasItsStatesWithoutASecondQuestion(t *testing.T) {
 	}
 }
 
+// The partitions need the whole budget, however many ranges the cache has counted before its gap.
+func TestCountThatMeetsAGapLateIsComplete(t *testing.T) {
+	tb := newFilledGroup(t, 100, shared.Limits{ScanRows: 4})
+	q := actors.ListQuery{Where: "message = a and term in (0, 1, 2, 3, 4, 5, 99)", CountOnly: true}
+	for range 10 { // each count fills a little more
+		all := &messages.FoundActors{}
+		tb.gather(all, q, 0, groupSize-1, nil)
+		if all.GetCount() != 7 {
+			t.Fatalf("counted %d", all.GetCount())
+		}
+	}
+}
+
 func TestLargePageOfKeysScansThePartitions(t *testing.T) {
 	tb := newFilledGroup(t, 400, shared.Limits{})
 	found, reads := tb.readsOf(actors.ListQuery{Limit: scannedShare * groupSize})
