@@ -246,17 +246,63 @@ func TestCachedListsIgnoreTheChangesOfOthers(t *testing.T) {
 	}
 }
 
+func TestEachKindAndIndexHasItsOwnList(t *testing.T) {
+	tb := newGroup(t, 1, shared.Limits{})
+	set := func(*actors.Tx[*messages.Reply], *messages.Reply) (*messages.Reply, error) { return nil, nil }
+	opened := map[*cachedList]bool{}
+	for range 2 {
+		for _, kind := range []string{"a", "b"} {
+			b := actors.Define(kind, actors.Index("term"), actors.Index("index"),
+				actors.On(actors.NewCommand[*messages.Reply, *messages.Reply](kind, "Set"), set))
+			for _, x := range append(b.Indexes(), nil) {
+				opened[tb.lists.open(tb.state.Partitions(), b, x)] = true
+			}
+		}
+	}
+	if len(opened) != 6 || opened[nil] {
+		t.Errorf("two kinds with two indexes each have %d lists", len(opened))
+	}
+}
+
+func TestCacheAnswersOnlyWhileItsIndexIsReady(t *testing.T) {
+	tb := newFilledGroup(t, 10, shared.Limits{})
+	setRow := func(offset uint32, ready bool) {
+		row, _ := proto.Marshal(&messages.IndexRow{Kind: "k", Fields: tb.x.Fields, Ready: ready, Built: 10 + uint64(offset)})
+		tb.commitIndexed([]*messages.IndexChange{{Key: rows.IndexKey("k", tb.x.ID), Value: row, Offset: offset}})
+	}
+	setRow(0, true)
+	for _, ready := range []bool{true, false, true} {
+		setRow(2, ready)
+		found, _ := tb.readsOf(rareValue)
+		if whole := found.GetMerged().GetOthers() == groupSize-1; whole != ready || found.GetIndex().GetBuilt() != 10 {
+			t.Errorf("ready %t: got %v, want the status of the first partition", ready, found)
+		}
+	}
+}
+
+func TestWritesEvictRangesWithoutAQuestion(t *testing.T) {
+	tb := newFilledGroup(t, 1, shared.Limits{ActivationBytes: 2000})
+	tb.readsOf(actors.ListQuery{Limit: 10})
+	for i := range 300 {
+		tb.commit(created("k", fmt.Sprint("key ", i), 0))
+		if used := tb.env.CachedLists.Load(); used > tb.lists.memoryLimit() || used != tb.lists.memory.Bytes() {
+			t.Fatalf("the node counts %d of %d bytes", used, tb.lists.memory.Bytes())
+		}
+	}
+}
+
 func TestOnlyTheirPrefixListsTheWorkersOfMaps(t *testing.T) {
 	for _, isWorkflow := range []bool{true, false} {
 		tb := newFilledGroup(t, 1, shared.Limits{})
 		if isWorkflow {
 			tb.env.Cfg.Behaviors["k"].Hints().Workflow = &library.Workflow{}
 		}
-		var workers []string
+		var workers, runs []string
 		for i := range uint32(2) { // the cache loads the first worker, and gets the second one from the log
 			workers = append(workers, protocol.MapWorkerKey(protocol.PastMaps, i))
-			tb.commit(created("k", workers[i], 1))
-			want := []string{"0"}
+			runs = append(runs, fmt.Sprint("a", i))
+			tb.commit(created("k", workers[i], 1), created("k", runs[i], 2))
+			want := append([]string{"0"}, runs...)
 			if !isWorkflow {
 				want = append(want, workers...)
 			}
