@@ -100,7 +100,7 @@ func grpcLister(web *http.Client, addr string) lister {
 }
 
 func pageLister(web *http.Client, addr string, protocol ...connect.ClientOption) lister {
-	page := connect.NewClient[messages.PageRequest, messages.SearchResponse](web,
+	page := connect.NewClient[messages.PageRequest, messages.PageResponse](web,
 		"http://"+addr+"/ringmaster.ActorService/Page", protocol...)
 	return func(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) {
 		got, err := page.CallUnary(ctx, connect.NewRequest(&messages.PageRequest{

@@ -1049,7 +1049,7 @@ type PageRequest struct {
 	Last  string `protobuf:"bytes,12,opt,name=last,proto3" json:"last,omitempty"`
 	// Skips this many actors. It can't be combined with after.
 	Offset uint32 `protobuf:"varint,13,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Also counts the actors of all pages, as SearchResponse.count.
+	// Also counts the actors of all pages, as PageResponse.count.
 	Total         bool `protobuf:"varint,14,opt,name=total,proto3" json:"total,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1183,8 +1183,8 @@ func (x *PageRequest) GetTotal() bool {
 	return false
 }
 
-// SearchResponse is one page.
-type SearchResponse struct {
+// PageResponse is one page.
+type PageResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Actors []*ListedActor         `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
 	// The value of after for the next page; empty: this was the last.
@@ -1201,9 +1201,99 @@ type SearchResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *PageResponse) Reset() {
+	*x = PageResponse{}
+	mi := &file_api_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PageResponse) ProtoMessage() {}
+
+func (x *PageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PageResponse.ProtoReflect.Descriptor instead.
+func (*PageResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PageResponse) GetActors() []*ListedActor {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *PageResponse) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+func (x *PageResponse) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *PageResponse) GetIndex() string {
+	if x != nil {
+		return x.Index
+	}
+	return ""
+}
+
+func (x *PageResponse) GetMaxAgeMs() uint32 {
+	if x != nil {
+		return x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *PageResponse) GetStateType() string {
+	if x != nil {
+		return x.StateType
+	}
+	return ""
+}
+
+// SearchResponse is one page.
+type SearchResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Actors []*ListedActor         `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
+	// The value of after for the next page; empty: this was the last.
+	Next string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	// With count.
+	Count uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// With where: the fields of the index that answered, separated by commas.
+	Index string `protobuf:"bytes,4,opt,name=index,proto3" json:"index,omitempty"`
+	// The page reflects every command that was acknowledged this long before it was complete.
+	MaxAgeMs uint32 `protobuf:"varint,5,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
+	// With states: the full name of their message.
+	StateType     string `protobuf:"bytes,6,opt,name=state_type,json=stateType,proto3" json:"state_type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1305,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1318,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{12}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SearchResponse) GetActors() []*ListedActor {
@@ -1290,7 +1380,7 @@ type OutcomeRequest struct {
 
 func (x *OutcomeRequest) Reset() {
 	*x = OutcomeRequest{}
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1392,7 @@ func (x *OutcomeRequest) String() string {
 func (*OutcomeRequest) ProtoMessage() {}
 
 func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1405,7 @@ func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRequest.ProtoReflect.Descriptor instead.
 func (*OutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{13}
+	return file_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OutcomeRequest) GetKind() string {
@@ -1379,7 +1469,7 @@ type OutcomeResponse struct {
 
 func (x *OutcomeResponse) Reset() {
 	*x = OutcomeResponse{}
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1481,7 @@ func (x *OutcomeResponse) String() string {
 func (*OutcomeResponse) ProtoMessage() {}
 
 func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1494,7 @@ func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResponse.ProtoReflect.Descriptor instead.
 func (*OutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{14}
+	return file_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OutcomeResponse) GetState() OutcomeState {
@@ -1470,7 +1560,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1572,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1585,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{15}
+	return file_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchRequest) GetKind() string {
@@ -1534,7 +1624,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1636,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1649,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{16}
+	return file_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WatchResponse) GetPosition() string {
@@ -1599,7 +1689,7 @@ type LiveRequest struct {
 
 func (x *LiveRequest) Reset() {
 	*x = LiveRequest{}
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1701,7 @@ func (x *LiveRequest) String() string {
 func (*LiveRequest) ProtoMessage() {}
 
 func (x *LiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1714,7 @@ func (x *LiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveRequest.ProtoReflect.Descriptor instead.
 func (*LiveRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{17}
+	return file_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LiveRequest) GetKind() string {
@@ -1680,7 +1770,7 @@ type LiveResponse struct {
 
 func (x *LiveResponse) Reset() {
 	*x = LiveResponse{}
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1782,7 @@ func (x *LiveResponse) String() string {
 func (*LiveResponse) ProtoMessage() {}
 
 func (x *LiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1795,7 @@ func (x *LiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveResponse.ProtoReflect.Descriptor instead.
 func (*LiveResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{18}
+	return file_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LiveResponse) GetPayload() []byte {
@@ -1858,7 +1948,16 @@ const file_api_proto_rawDesc = "" +
 	"\x05first\x18\v \x01(\tR\x05first\x12\x12\n" +
 	"\x04last\x18\f \x01(\tR\x04last\x12\x16\n" +
 	"\x06offset\x18\r \x01(\rR\x06offset\x12\x14\n" +
-	"\x05total\x18\x0e \x01(\bR\x05total\"\xbe\x01\n" +
+	"\x05total\x18\x0e \x01(\bR\x05total\"\xbc\x01\n" +
+	"\fPageResponse\x12/\n" +
+	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\tR\x05index\x12\x1c\n" +
+	"\n" +
+	"max_age_ms\x18\x05 \x01(\rR\bmaxAgeMs\x12\x1d\n" +
+	"\n" +
+	"state_type\x18\x06 \x01(\tR\tstateType\"\xbe\x01\n" +
 	"\x0eSearchResponse\x12/\n" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +
@@ -1904,15 +2003,15 @@ const file_api_proto_rawDesc = "" +
 	"\tpartition\x18\x03 \x01(\x04R\tpartition\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x1d\n" +
 	"\n" +
-	"keep_alive\x18\x05 \x01(\bR\tkeepAlive2\x80\x05\n" +
+	"keep_alive\x18\x05 \x01(\bR\tkeepAlive2\xfe\x04\n" +
 	"\fActorService\x12?\n" +
 	"\x06Invoke\x12\x19.ringmaster.InvokeRequest\x1a\x1a.ringmaster.InvokeResponse\x12?\n" +
 	"\x06Delete\x12\x19.ringmaster.DeleteRequest\x1a\x1a.ringmaster.DeleteResponse\x129\n" +
 	"\x04Read\x12\x17.ringmaster.ReadRequest\x1a\x18.ringmaster.ReadResponse\x129\n" +
 	"\x04List\x12\x17.ringmaster.ListRequest\x1a\x18.ringmaster.ListResponse\x129\n" +
 	"\x04Find\x12\x17.ringmaster.FindRequest\x1a\x18.ringmaster.FindResponse\x12?\n" +
-	"\x06Search\x12\x19.ringmaster.SearchRequest\x1a\x1a.ringmaster.SearchResponse\x12;\n" +
-	"\x04Page\x12\x17.ringmaster.PageRequest\x1a\x1a.ringmaster.SearchResponse\x12B\n" +
+	"\x06Search\x12\x19.ringmaster.SearchRequest\x1a\x1a.ringmaster.SearchResponse\x129\n" +
+	"\x04Page\x12\x17.ringmaster.PageRequest\x1a\x18.ringmaster.PageResponse\x12B\n" +
 	"\aOutcome\x12\x1a.ringmaster.OutcomeRequest\x1a\x1b.ringmaster.OutcomeResponse\x12>\n" +
 	"\x05Watch\x12\x18.ringmaster.WatchRequest\x1a\x19.ringmaster.WatchResponse0\x01\x12;\n" +
 	"\x04Live\x12\x17.ringmaster.LiveRequest\x1a\x18.ringmaster.LiveResponse0\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
@@ -1929,7 +2028,7 @@ func file_api_proto_rawDescGZIP() []byte {
 	return file_api_proto_rawDescData
 }
 
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_api_proto_goTypes = []any{
 	(*InvokeRequest)(nil),   // 0: ringmaster.InvokeRequest
 	(*InvokeResponse)(nil),  // 1: ringmaster.InvokeResponse
@@ -1943,53 +2042,55 @@ var file_api_proto_goTypes = []any{
 	(*FindResponse)(nil),    // 9: ringmaster.FindResponse
 	(*SearchRequest)(nil),   // 10: ringmaster.SearchRequest
 	(*PageRequest)(nil),     // 11: ringmaster.PageRequest
-	(*SearchResponse)(nil),  // 12: ringmaster.SearchResponse
-	(*OutcomeRequest)(nil),  // 13: ringmaster.OutcomeRequest
-	(*OutcomeResponse)(nil), // 14: ringmaster.OutcomeResponse
-	(*WatchRequest)(nil),    // 15: ringmaster.WatchRequest
-	(*WatchResponse)(nil),   // 16: ringmaster.WatchResponse
-	(*LiveRequest)(nil),     // 17: ringmaster.LiveRequest
-	(*LiveResponse)(nil),    // 18: ringmaster.LiveResponse
-	(*ActorState)(nil),      // 19: ringmaster.ActorState
-	(*ListedActor)(nil),     // 20: ringmaster.ListedActor
-	(OutcomeState)(0),       // 21: ringmaster.OutcomeState
-	(*Rejection)(nil),       // 22: ringmaster.Rejection
-	(*EventRow)(nil),        // 23: ringmaster.EventRow
+	(*PageResponse)(nil),    // 12: ringmaster.PageResponse
+	(*SearchResponse)(nil),  // 13: ringmaster.SearchResponse
+	(*OutcomeRequest)(nil),  // 14: ringmaster.OutcomeRequest
+	(*OutcomeResponse)(nil), // 15: ringmaster.OutcomeResponse
+	(*WatchRequest)(nil),    // 16: ringmaster.WatchRequest
+	(*WatchResponse)(nil),   // 17: ringmaster.WatchResponse
+	(*LiveRequest)(nil),     // 18: ringmaster.LiveRequest
+	(*LiveResponse)(nil),    // 19: ringmaster.LiveResponse
+	(*ActorState)(nil),      // 20: ringmaster.ActorState
+	(*ListedActor)(nil),     // 21: ringmaster.ListedActor
+	(OutcomeState)(0),       // 22: ringmaster.OutcomeState
+	(*Rejection)(nil),       // 23: ringmaster.Rejection
+	(*EventRow)(nil),        // 24: ringmaster.EventRow
 }
 var file_api_proto_depIdxs = []int32{
-	19, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
-	20, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
-	20, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
-	20, // 3: ringmaster.SearchResponse.actors:type_name -> ringmaster.ListedActor
-	21, // 4: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
-	22, // 5: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
-	23, // 6: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
-	22, // 7: ringmaster.LiveResponse.rejection:type_name -> ringmaster.Rejection
-	0,  // 8: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
-	2,  // 9: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
-	4,  // 10: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
-	6,  // 11: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
-	8,  // 12: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
-	10, // 13: ringmaster.ActorService.Search:input_type -> ringmaster.SearchRequest
-	11, // 14: ringmaster.ActorService.Page:input_type -> ringmaster.PageRequest
-	13, // 15: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
-	15, // 16: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
-	17, // 17: ringmaster.ActorService.Live:input_type -> ringmaster.LiveRequest
-	1,  // 18: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
-	3,  // 19: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
-	5,  // 20: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
-	7,  // 21: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
-	9,  // 22: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
-	12, // 23: ringmaster.ActorService.Search:output_type -> ringmaster.SearchResponse
-	12, // 24: ringmaster.ActorService.Page:output_type -> ringmaster.SearchResponse
-	14, // 25: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
-	16, // 26: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
-	18, // 27: ringmaster.ActorService.Live:output_type -> ringmaster.LiveResponse
-	18, // [18:28] is the sub-list for method output_type
-	8,  // [8:18] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	20, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
+	21, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
+	21, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
+	21, // 3: ringmaster.PageResponse.actors:type_name -> ringmaster.ListedActor
+	21, // 4: ringmaster.SearchResponse.actors:type_name -> ringmaster.ListedActor
+	22, // 5: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
+	23, // 6: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
+	24, // 7: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
+	23, // 8: ringmaster.LiveResponse.rejection:type_name -> ringmaster.Rejection
+	0,  // 9: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
+	2,  // 10: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
+	4,  // 11: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
+	6,  // 12: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
+	8,  // 13: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
+	10, // 14: ringmaster.ActorService.Search:input_type -> ringmaster.SearchRequest
+	11, // 15: ringmaster.ActorService.Page:input_type -> ringmaster.PageRequest
+	14, // 16: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
+	16, // 17: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
+	18, // 18: ringmaster.ActorService.Live:input_type -> ringmaster.LiveRequest
+	1,  // 19: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
+	3,  // 20: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
+	5,  // 21: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
+	7,  // 22: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
+	9,  // 23: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
+	13, // 24: ringmaster.ActorService.Search:output_type -> ringmaster.SearchResponse
+	12, // 25: ringmaster.ActorService.Page:output_type -> ringmaster.PageResponse
+	15, // 26: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
+	17, // 27: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
+	19, // 28: ringmaster.ActorService.Live:output_type -> ringmaster.LiveResponse
+	19, // [19:29] is the sub-list for method output_type
+	9,  // [9:19] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -2005,7 +2106,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

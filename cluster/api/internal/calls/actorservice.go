@@ -228,16 +228,24 @@ func (s *ActorService) search(
 	ctx context.Context, req *connect.Request[messages.SearchRequest],
 ) (*connect.Response[messages.SearchResponse], error) {
 	in := req.Msg
-	return s.page(ctx, connect.NewRequest(&messages.PageRequest{
+	page, err := s.page(ctx, connect.NewRequest(&messages.PageRequest{
 		Kind: in.GetKind(), Prefix: in.GetPrefix(), Where: in.GetWhere(), After: in.GetAfter(), Limit: in.GetLimit(),
 		Descending: in.GetDescending(), States: in.GetStates(), Count: in.GetCount(), MaxLagMs: in.GetMaxLagMs(),
 	}))
+	if err != nil {
+		return nil, err
+	}
+	out := page.Msg
+	return connect.NewResponse(&messages.SearchResponse{
+		Actors: out.GetActors(), Next: out.GetNext(), Count: out.GetCount(), Index: out.GetIndex(), MaxAgeMs: out.GetMaxAgeMs(),
+		StateType: out.GetStateType(),
+	}), nil
 }
 
 // page serves ringmaster.ActorService.Page.
 func (s *ActorService) page(
 	ctx context.Context, req *connect.Request[messages.PageRequest],
-) (*connect.Response[messages.SearchResponse], error) {
+) (*connect.Response[messages.PageResponse], error) {
 	in := req.Msg
 	k, err := s.kind(ctx, access.ReadState, actors.ActorID{Kind: in.GetKind()}, "")
 	if err != nil {
@@ -258,7 +266,7 @@ func (s *ActorService) page(
 	if err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}
-	out := &messages.SearchResponse{
+	out := &messages.PageResponse{
 		Actors: list.Actors, Next: list.Next, Count: list.Total, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
 	}
 	if q.States {
