@@ -2,7 +2,6 @@ package query
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -74,9 +73,6 @@ func (r *Reader) inspect(pt *apply.Partition, ask *messages.ReadActor, anywhere 
 	return state, err
 }
 
-// bucketPageMax limits the entries of a page.
-const bucketPageMax = 1000
-
 // inspectBucket answers ReadActor.entries. The answer has no other fields, so that a page neither pays for them nor fails
 // with them.
 func (r *Reader) inspectBucket(pt *apply.Partition, id actors.ActorID, ask *messages.ReadActor) (*messages.ActorState, error) {
@@ -109,7 +105,7 @@ func requireActor(pt *apply.Partition, id actors.ActorID) error {
 // readBucket reads one page of a bucket. It has at least one entry if any is left, however large that is.
 func readBucket(s *rows.Buckets, ask *messages.ReadEntries, left *shared.Budget, room int) (*messages.EntryPage, error) {
 	page := &messages.EntryPage{}
-	limit := int(min(cmp.Or(ask.GetLimit(), bucketPageMax), bucketPageMax))
+	limit := pageSize(ask.GetLimit())
 	err := s.Scan(ask.GetBucket(), ask.GetFrom(), nil, false, func(key, value []byte) bool {
 		size := len(key) + len(value)
 		full := len(page.GetEntries()) == limit || left.Spent() || size > room
