@@ -10,28 +10,22 @@ import (
 	"sort"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
-	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// gathering collects one page from all partitions. An actor's position is its place in the index;
+// gathering collects the answer to one question from all partitions. An actor's position is its place in the index;
 // in a list without a filter, its key.
 type gathering struct {
 	question pageQuestion
 	after    []byte
 	limit    int
-	// span is the partitions that may have actors of the list.
-	span  span
-	parts []*part
+	span     span
+	parts    []*part
 	// planned is nil, or has the expected number of the page's actors by the first partition of each answer.
 	planned map[uint64]int
-	// count is the sum of the answers to the current question. lag is the largest lag of all answers, and answered the time of the
-	// newest one.
+	// count is the sum of the answers, lag their largest lag, and answered the time of the newest one.
 	count    uint64
 	lag      uint32
 	answered time.Time
@@ -46,93 +40,19 @@ type part struct {
 	found *messages.FoundActors
 }
 
-func newGathering(question pageQuestion, partitions uint32) *gathering {
-	g := &gathering{question: question, span: span{1, uint64(partitions)}}
-	if find := question.page.GetFind(); find != nil {
-		g.after = find.GetAfter()
-		g.limit = int(find.GetLimit())
-		return g
-	}
-	list := question.page.GetList()
-	g.after = []byte(list.GetAfter())
-	g.limit = int(list.GetLimit())
-	// All keys with a prefix that has a whole tag have that tag. The keys of subscriptions name their partitions in another way.
-	if prefix := list.GetPrefix(); ring.Tag(prefix) != prefix && list.GetKind() != actors.SubscriptionKind {
-		only := ring.Partition("", prefix, partitions)
-		g.span = span{only, only}
-	}
-	return g
-}
-
-func (g *gathering) run(ctx context.Context) (*Listing, error) {
-	// The first round of a long page may return only positions. They show how many states to request from each group.
-	g.question.page.PositionsOnly = g.question.page.GetStates() && g.margin() > plannedMargin
-	found, err := g.collectFromAnyIndex(ctx)
-	g.question.page.PositionsOnly = false
-	if err == nil && slices.ContainsFunc(found, func(f *messages.FoundActor) bool { return f.GetActor() == nil }) {
-		g.plan(found[min(len(found), g.limit)-1].GetPosition())
-		found, err = g.collectFromAnyIndex(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return g.listing(found), nil
-}
-
-// plannedMargin is the number of spare states from one group that cost about as much as a further question to it.
-const plannedMargin = 6
-
 // margin returns how many actors a group's share has beyond their expected number.
 func (g *gathering) margin() int {
 	size := g.question.reader.groups.within(g.span)[0].size()
 	return g.share(size) - g.limit*size/g.span.size()
 }
 
-// plan records how many actors each group has up to the last position of the page. That is only a hint, because actors change.
-func (g *gathering) plan(last []byte) {
-	g.planned = map[uint64]int{}
+// plan returns how many actors each group has up to the last position of the page. That is only a hint, because actors change.
+func (g *gathering) plan(last []byte) map[uint64]int {
+	planned := map[uint64]int{}
 	for _, p := range g.parts {
-		g.planned[p.first] += g.countUpTo(p.found.GetActors(), last)
+		planned[p.first] += g.countUpTo(p.found.GetActors(), last)
 	}
-}
-
-// skip moves the start of the page past some actors, and returns how many there were. It reads only their positions.
-func (g *gathering) skip(ctx context.Context, offset int) (skipped int, err error) {
-	if offset == 0 {
-		return 0, nil
-	}
-	page, limit := g.question.page, g.limit
-	defer func() { g.question.page, g.limit = page, limit }()
-	g.question.page = &messages.ReadPage{Selection: page.GetSelection(), Descending: page.GetDescending(), PositionsOnly: true}
-	for skipped < offset {
-		g.limit = min(offset-skipped, protocol.PositionsMax)
-		found, err := g.collectFromAnyIndex(ctx)
-		if err != nil || len(found) == 0 {
-			return skipped, err
-		}
-		n := min(len(found), g.limit)
-		g.after = found[n-1].GetPosition()
-		skipped += n
-		if n < g.limit {
-			break
-		}
-	}
-	return skipped, nil
-}
-
-// countAll counts the actors of all pages, after the page was collected. It uses the page's index.
-func (g *gathering) countAll(ctx context.Context) (uint64, error) {
-	page := &messages.ReadPage{Selection: proto.CloneOf(g.question.page).GetSelection()}
-	if find := page.GetFind(); find != nil {
-		find.Count = true
-		g.after = index.Prefix(g.parts[0].found.GetIndex().GetId())
-	} else {
-		page.GetList().Count = true
-		g.after = nil
-	}
-	g.question.page = page
-	_, err := g.collect(ctx)
-	return g.count, err
+	return planned
 }
 
 // collectFromAnyIndex is collect for a rolling upgrade, during which nodes may prefer different indexes. All may have one of them.

@@ -54,23 +54,23 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 		return nil, NoCluster()
 	}
 	question := pageQuestion{r, page, fresh, timeout, began.Add(timeout)}
-	g := newGathering(question, partitions)
-	skipped, err := g.skip(ctx, q.Offset)
+	p := newPaging(question, partitions)
+	skipped, err := p.skip(ctx, q.Offset)
 	if err != nil {
 		return nil, err
 	}
-	list, err := g.run(ctx)
+	list, err := p.read(ctx)
 	if err == nil && q.WithTotal && !q.CountOnly {
 		// A list that was read from its start to its end needs no count.
 		list.Total = uint64(skipped + len(list.Actors))
 		if q.After != "" || list.Next != "" {
-			list.Total, err = g.countAll(ctx)
+			list.Total, err = p.countAll(ctx)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	list.LagMillis = g.lag
+	list.LagMillis = p.lag
 	list.stamp(began)
 	return list, nil
 }
