@@ -141,23 +141,12 @@ func (rn *runner) plantedTurnsRepeated(run *turnRun, t *turn, done *turns.Turn) 
 	}
 }
 
-// plantedQueueTimedAsOne replaces the loop of checkSlowActors. It applies the time limit of one turn to a whole batch.
-func (rn *runner) plantedQueueTimedAsOne() bool {
+// plantedQueueTimedAsOne applies the time limit of one turn to a whole batch, and lets the batch run on.
+func (rn *runner) plantedQueueTimedAsOne(a *activation, ran *uint64) bool {
 	if !rn.env.Planted("queue-timed-as-one") {
 		return false
 	}
-	for _, a := range slices.Clone(rn.active.pool.Running()) {
-		run := a.running
-		if run.waitsUntil != 0 {
-			rn.checkWaitingBatch(run)
-			continue
-		}
-		ran := a.Ran(&run.Batch, rn.env.Tick)
-		if run.Begun() {
-			ran = rn.env.Tick - a.Started
-		}
-		rn.checkSlowTurn(a, ran)
-	}
+	*ran = rn.env.Tick - a.Started
 	return true
 }
 

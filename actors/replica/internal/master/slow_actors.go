@@ -18,9 +18,6 @@ import (
 // checkSlowActors handles the batches that still run at a tick.
 func (rn *runner) checkSlowActors() {
 	rn.longQueues = slices.DeleteFunc(rn.longQueues, func(a *activation) bool { return !a.hasLongQueue() })
-	if rn.plantedQueueTimedAsOne() {
-		return
-	}
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
 		if run.waitsUntil != 0 {
@@ -28,7 +25,7 @@ func (rn *runner) checkSlowActors() {
 			continue
 		}
 		ran := a.Ran(&run.Batch, rn.env.Tick)
-		if run.Begun() {
+		if run.Begun() && !rn.plantedQueueTimedAsOne(a, &ran) {
 			run.Yield()
 			rn.takeFinished(run)
 		}
