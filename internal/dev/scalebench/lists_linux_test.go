@@ -121,6 +121,8 @@ func (r *sizeRun) listRecords() {
 			return actors.ListQuery{Kind: "record", Where: "version >= 0", Descending: true, States: true, Limit: pageLength}
 		}})
 	}
+	disk := func() int64 { return allocated(r.path("n1", "data")) / mib }
+	before := disk()
 	for _, kind := range kinds {
 		for round := range *runs {
 			s, cpu := r.readPages(kind)
@@ -128,6 +130,7 @@ func (r *sizeRun) listRecords() {
 				kind.name, round+1, s.PerSecond(), s.MicrosPerCall(cpu)/1000, s.Millis(99))
 		}
 	}
+	fmt.Printf("n1 had %d MiB before the lists, and has %d MiB\n", before, disk())
 }
 
 func placeCall(number int) *messages.Call {
