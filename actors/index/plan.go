@@ -33,10 +33,10 @@ func Plan(state protoreflect.MessageDescriptor, indexes []*Index, filter string,
 	switch {
 	case err != nil:
 		return nil, err
-	case len(s.Branches) == 1 && len(s.Branches[0].Ranges) == 0:
-		return &Range{Index: s.Index, From: Prefix(s.Index.ID), To: Prefix(s.Index.ID)}, nil
 	case len(s.Branches) > 1 || len(s.Branches[0].Ranges) > 1:
 		return nil, errors.New("the filter selects several ranges of the index; use Select")
+	case len(s.Branches[0].Ranges) == 0:
+		return &Range{Index: s.Index, From: Prefix(s.Index.ID), To: Prefix(s.Index.ID)}, nil
 	}
 	return &s.Branches[0].Ranges[0], nil
 }
