@@ -72,9 +72,17 @@ func TestOrderErrorsNameTheCause(t *testing.T) {
 			t.Errorf("%+v: got %v", test, err)
 		}
 	}
-	_, err := Select(stateType, nil, &messages.FindActors{OrderBy: "int32"}, false)
-	if err == nil || !strings.Contains(err.Error(), "the kind has no indexes") {
-		t.Errorf("without indexes: got %v", err)
+}
+
+func TestKindWithoutIndexesSaysHowToDeclareOne(t *testing.T) {
+	for want, ask := range map[string]*messages.FindActors{
+		"no index fits the order int32: the kind has no indexes (see actors.Index);": {OrderBy: "int32"},
+		"no index fits the filter: the kind has no indexes (see actors.Index)":       {Where: "int32 = 1"},
+	} {
+		_, err := Select(stateType, nil, ask, false)
+		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "compare the first fields") {
+			t.Errorf("%v: got %v, want %q", ask, err, want)
+		}
 	}
 }
 
