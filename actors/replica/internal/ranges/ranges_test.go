@@ -168,3 +168,59 @@ func TestEvictionSparesWhatWasRead(t *testing.T) {
 		}
 	}
 }
+
+func TestFillKeepsWhatIsKnownBeyondItsBounds(t *testing.T) {
+	m := newModel(t, 50)
+	for n := range m.has {
+		m.has[n] = true
+	}
+	m.fill(0, 20)
+	m.fill(30, 50)
+	m.fill(10, 40)
+	if count, known := m.set.Count(textOf(0), textOf(50)); count != 50 || !known {
+		t.Errorf("counted %d, known %t", count, known)
+	}
+}
+
+func TestCallerMayReuseItsBuffers(t *testing.T) {
+	m := newModel(t, 0)
+	from, to, text := []byte("a"), []byte("c"), []byte("b")
+	m.set.Fill(from, to, []Entry{{Text: text}})
+	from[0], to[0], text[0] = 'x', 'x', 'x'
+	c := m.set.Read([]byte("a"), []byte("c"), false)
+	if e, ok := c.Next(text); !ok || string(e.Text) != "b" {
+		t.Errorf("got %q, %t", e.Text, ok)
+	}
+}
+
+func TestEmptiedBlockJoinsEitherNeighbor(t *testing.T) {
+	const length = 2 * entriesMin
+	for _, first := range []int{0, length} {
+		m := newModel(t, 2*length)
+		for n := range m.has {
+			m.has[n] = true
+		}
+		m.fill(0, length)
+		m.fill(length, 2*length)
+		for n := range length {
+			m.delete(first + n)
+		}
+		if blocks := m.set.blocks.Len(); blocks != 1 {
+			t.Errorf("without the entries from %d on, the set has %d blocks", first, blocks)
+		}
+		m.check(0, len(m.has), false)
+	}
+}
+
+func TestCountsWithinABlockWhoseStartIsAPrefixOfItsEnd(t *testing.T) {
+	set := new(Cache).NewSet()
+	set.Fill([]byte("a"), []byte("az"), []Entry{{Text: []byte("a")}, {Text: []byte("ab")}, {Text: []byte("ac")}})
+	for _, c := range []struct {
+		from, to string
+		want     int
+	}{{"a", "az", 3}, {"ab", "ac", 1}, {"ab", "ab", 0}, {"ad", "ab", 0}} {
+		if count, known := set.Count([]byte(c.from), []byte(c.to)); count != c.want || !known {
+			t.Errorf("%+v: counted %d, known %t", c, count, known)
+		}
+	}
+}
