@@ -151,6 +151,7 @@ func TestLostBlockIsNotTakenForAnEmptyKind(t *testing.T) {
 	tb.store.Edit(rows.Op{Kind: rows.Delete, Key: tb.indexRowOf("1a")})
 	tb.loseBlock(tb.stateRow("1a"))
 	tb.want("a merged lookup", find(inGroup), failsForGood)
+	tb.want("two lookups", find(inTwoPartitions), failsForGood)
 }
 
 // A merge first reads a share of each partition, and then more of those whose share was too small.
@@ -160,9 +161,10 @@ func TestMergeReportsDamageBeyondTheFirstShare(t *testing.T) {
 		tb.set("0"+string(letter), rareValues)
 	}
 	tb.flush()
-	tb.want("without damage", list(inGroup), "0a 0b 0c 0d 0e 0f 0g 0h 0i 0j 0k 0l 0m 1a")
+	uncached := list(inGroup, func(page *messages.ReadPage) { page.GetList().Merge.Others-- }) // the cache serves only whole groups
+	tb.want("without damage", uncached, "0a 0b 0c 0d 0e 0f 0g 0h 0i 0j 0k 0l 0m 1a")
 	tb.damage(tb.stateRow("0m"))
-	tb.want("a merged list", list(inGroup), retryAfterRepair)
+	tb.want("a merged list", uncached, retryAfterRepair)
 }
 
 // lockingMaster has a transaction and an undelivered send at each actor.

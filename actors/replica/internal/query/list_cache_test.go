@@ -2,7 +2,9 @@ package query
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -236,6 +238,7 @@ func TestCachedListsIgnoreTheChangesOfOthers(t *testing.T) {
 	entry := index.Entry(tb.x.ID, tb.x.Fields, "foreign", nil)
 	tb.commitIndexed([]*messages.IndexChange{
 		{Key: rows.IndexEntryKey("other", entry)},
+		{Key: entry},
 		{Key: rows.IndexEntryKey("k", index.Prefix(tb.x.ID+1)), Operation: apply.IndexDeletePrefix},
 		{Key: rows.IndexEntryKey("k", entry), Offset: groupSize}, // a recovery has removed that partition
 	}, created("other", "foreign", 0), created("k", "moved", groupSize), &messages.Turn{Kind: "k", Key: "stateless"})
@@ -357,5 +360,55 @@ func TestLargeStatesAreListedWithoutTheCache(t *testing.T) {
 	tb.gather(all, actors.ListQuery{Limit: 10}, 0, groupSize-1, nil)
 	if len(all.GetActors()) != 40 || tb.env.CachedLists.Load() != 0 {
 		t.Errorf("got %d actors, and %d bytes of cache", len(all.GetActors()), tb.env.CachedLists.Load())
+	}
+}
+
+// The source of a cached entry can't name all partitions of such a group.
+func TestVeryLargeGroupListsTheActorsOfItsLastPartition(t *testing.T) {
+	const last = math.MaxUint8 + 1
+	tb := newGroup(t, 1, shared.Limits{})
+	tb.state.Reset(&messages.AppliedRow{Index: 50, Term: 1, Others: make([][]byte, last)})
+	tb.commit(created("k", "a", last))
+	tb.flush()
+	if found := tb.merged(actors.ListQuery{Limit: 10}, 0, last, nil).GetActors(); len(found) != 1 || found[0].GetActor().GetVersion() != 1 {
+		t.Errorf("got %v", found)
+	}
+}
+
+func TestLoadsAreCountedAtOnce(t *testing.T) {
+	tb := newFilledGroup(t, 10, shared.Limits{})
+	tb.readsOf(rareValue)
+	if used := tb.env.CachedLists.Load(); used == 0 || used != tb.lists.memory.Bytes() {
+		t.Errorf("the node counts %d of %d bytes", used, tb.lists.memory.Bytes())
+	}
+}
+
+func TestCachedPageEndsWithItsBudget(t *testing.T) {
+	tb := newFilledGroup(t, 30, shared.Limits{})
+	tb.positionsOnly = true
+	q := actors.ListQuery{Limit: 30}
+	tb.readsOf(q)
+	tb.env.Cfg.Limits.ScanRows = 5
+	if found, reads := tb.readsOf(q); len(found.GetActors()) != 5 || len(found.GetNext()) == 0 || reads.scans != 0 {
+		t.Errorf("%d scans found %v", reads.scans, found)
+	}
+}
+
+// Without room, the cache loads each value on its own. One question must not do that for all of its values.
+func TestLoadsEndWithTheirBudget(t *testing.T) {
+	var terms []string
+	for term := range 100 {
+		terms = append(terms, fmt.Sprint(term))
+	}
+	q := actors.ListQuery{Where: "message = a and term in (" + strings.Join(terms, ",") + ")", OrderBy: "term", Limit: 100}
+	for _, limits := range []shared.Limits{{ScanRows: 500}, {ScanBytes: 500}} {
+		limits.ActivationBytes = 1
+		tb := newFilledGroup(t, 100, limits)
+		tb.positionsOnly = true
+		found, reads := tb.readsOf(q)
+		// The page looks one actor ahead.
+		if n := len(found.GetActors()); n == 0 || n > 20 || len(found.GetNext()) == 0 || reads.scans > (n+3)*groupSize {
+			t.Errorf("%d rows, %d bytes: %d scans found %d actors", limits.ScanRows, limits.ScanBytes, reads.scans, n)
+		}
 	}
 }
