@@ -183,6 +183,19 @@ func TestPrefixWithAWholeTagAsksOnePartition(t *testing.T) {
 	}
 }
 
+func TestTagsDoNotPlaceSubscriptions(t *testing.T) {
+	g, r := newKeyGroups(0)
+	checkPage(t, r, actors.ListQuery{Kind: actors.SubscriptionKind, Prefix: "a{t}", Limit: 10}, nil)
+	if g.questions != 3 {
+		t.Errorf("the list took %d questions, want one for each group", g.questions)
+	}
+}
+
+func TestBoundedListIsAccepted(t *testing.T) {
+	g, r := newKeyGroups(5)
+	checkPage(t, r, actors.ListQuery{Kind: "k", First: g.keys[0], Last: g.keys[4], Limit: 10}, g.keys)
+}
+
 // The texts are those of 0.6.0.
 func TestOlderNodesGiveNoWrongPage(t *testing.T) {
 	ready, _ := proto.Marshal(&messages.FoundActors{Index: &messages.IndexStatus{Declared: true, Ready: true}})

@@ -112,6 +112,35 @@ func TestLargeStatesTravelOnlyIfTheyAreOnThePage(t *testing.T) {
 	}
 }
 
+func TestOnlyWantedStatesEndAPage(t *testing.T) {
+	const large, huge = 300 << 10, actors.PageBytesMax + 1
+	for name, c := range map[string]struct {
+		states bool
+		sizes  map[string]int
+		want   int
+	}{
+		"large state before a small one": {states: true, sizes: map[string]int{"a": large, "b": 1}, want: 2},
+		"state larger than a page":       {states: true, sizes: map[string]int{"a": huge, "b": 1}, want: 1},
+		"without states":                 {sizes: map[string]int{"a": huge, "b": huge}, want: 2},
+	} {
+		s := &statePartitions{keys: make([][]string, 16), sizes: c.sizes}
+		s.keys[0] = []string{"a", "b"}
+		if !c.states {
+			slices.Reverse(s.keys[0])
+		}
+		q := actors.ListQuery{States: c.states, Descending: !c.states, Limit: 10}
+		page, err := s.reader().Page(t.Context(), q, Freshness{}, time.Minute)
+		if err != nil || len(page.Actors) != c.want {
+			t.Fatalf("%s: want %d actors; error %v", name, c.want, err)
+		}
+		for _, a := range page.Actors {
+			if whole := len(a.GetState()) == c.sizes[a.GetKey()]; whole != c.states {
+				t.Errorf("%s: %s has %d bytes of its state", name, a.GetKey(), len(a.GetState()))
+			}
+		}
+	}
+}
+
 // The texts are those of the released versions.
 func TestOlderNodesFailClearly(t *testing.T) {
 	for _, unknown := range []string{
