@@ -82,3 +82,24 @@ func TestAbortedRestore(t *testing.T) {
 		}
 	}
 }
+
+// The ring owner publishes a table only once it learns of the change. Its own check comes after 30 s.
+func TestChangeOfTheTableSurvivesALostNotice(t *testing.T) {
+	w := newWorld(t, 3, replica.Limits{})
+	w.settled()
+	lost := 0
+	w.lose = func(_ string, message any) bool {
+		if _, notice := message.(*messages.TableRequest); notice && lost == 0 {
+			lost++
+			return true
+		}
+		return false
+	}
+	for _, id := range w.order { // the owner's own node sends no message that could be lost
+		w.restoring(id, &messages.RestoreRequest{Backup: id})
+		w.restoring(id, &messages.RestoreRequest{Backup: id, Abort: true, Done: true})
+	}
+	if lost == 0 {
+		t.Error("no notice was lost")
+	}
+}

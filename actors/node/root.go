@@ -72,6 +72,8 @@ type root struct {
 	// tableAsks, relays and repeats select, in turn, the node to ask for the table, to relay a report, and to
 	// get an announcement again.
 	tableAsks, relays, repeats int
+	// changedEpoch is the newest epoch that a command through this node has given the table.
+	changedEpoch uint64
 	// tableMissedAt is the tick in which a change of the table last did not fit. One request serves all changes of a tick.
 	tableMissedAt uint64
 	restarted     []string // children that restarted since the last tick

@@ -125,9 +125,15 @@ func (r *root) askForTable(ctx actor.Context) {
 	ctx.Request(actor.NewPID(others[r.tableAsks], ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
 }
 
-// onRingChanged informs the owner that there is a newer table.
 func (r *root) onRingChanged(ctx actor.Context, m *ringChanged) {
-	if owner := r.owner(); owner != "" && m.epoch > r.table.GetEpoch() {
-		ctx.Send(actor.NewPID(owner, ringowner.Name), &messages.TableRequest{Epoch: m.epoch})
+	r.changedEpoch = max(r.changedEpoch, m.epoch)
+	r.announceChange(ctx)
+}
+
+// announceChange informs the owner of a table that a command through this node has made. The node repeats that until it has the
+// table, because the message can be lost, or the owner unknown.
+func (r *root) announceChange(ctx actor.Context) {
+	if owner := r.owner(); owner != "" && r.changedEpoch > r.table.GetEpoch() {
+		ctx.Send(actor.NewPID(owner, ringowner.Name), &messages.TableRequest{Epoch: r.changedEpoch})
 	}
 }

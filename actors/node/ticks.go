@@ -112,6 +112,7 @@ func (r *root) onSecond(ctx actor.Context) {
 	if r.table == nil {
 		r.askForTable(ctx)
 	}
+	r.announceChange(ctx)
 	r.requestRemovalOfFailed()
 	r.createMissingReplicas()
 	r.questions.expire()
