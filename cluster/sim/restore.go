@@ -21,6 +21,22 @@ type Backup interface {
 // restorePatience is how long a restore may make no progress, in virtual time.
 const restorePatience = time.Minute
 
+// keepTrying calls try until it returns true, and reports whether it did. Faults can keep a cluster down for any time, so they end
+// before the restore counts as stuck.
+func keepTrying(env *clientEnv, pause time.Duration, try func() bool) bool {
+	for until := env.scheduler.Now() + int64(restorePatience); !try(); env.director.Sleep(pause) {
+		switch {
+		case env.scheduler.Now() < until:
+		case env.faults.Over():
+			return false
+		default:
+			env.faults.Stop()
+			until = env.scheduler.Now() + int64(restorePatience)
+		}
+	}
+	return true
+}
+
 // restorer is a program that restores backups.
 type restorer interface {
 	Restore(partition uint64, s *replica.Restore)
@@ -54,29 +70,28 @@ func restore(c *Client, b Backup) {
 }
 
 // markRestore records in the ring's table that the restore begins or ends.
-func markRestore(c *Client, m *messages.RestoreRequest) error {
-	env := c.env
-	for until := env.scheduler.Now() + int64(restorePatience); ; env.director.Sleep(100 * time.Millisecond) {
-		if err := c.Ring("Restore", m); err == nil || actors.RejectionOf(err) != nil || env.scheduler.Now() > until {
-			return err
-		}
-	}
+func markRestore(c *Client, m *messages.RestoreRequest) (err error) {
+	keepTrying(c.env, 100*time.Millisecond, func() bool {
+		err = c.Ring("Restore", m)
+		return err == nil || actors.RejectionOf(err) != nil
+	})
+	return err
 }
 
 // restoreStep sends a step to the master of a partition until it is committed.
 func restoreStep(env *clientEnv, partition uint64, step *messages.RestoreStep) error {
 	var state *messages.RestoreState
-	for until := env.scheduler.Now() + int64(restorePatience); env.scheduler.Now() < until; env.director.Sleep(20 * time.Millisecond) {
+	ended := keepTrying(env, 20*time.Millisecond, func() bool {
 		state = offerStep(env, partition, step)
-		switch {
-		case state.GetRefused() != "":
-			return fmt.Errorf("partition %d: %s", partition, state.GetRefused())
-		case state == nil || state.GetElsewhere() || state.GetProblem() != "":
-		case state.GetProgress().GetNext() > step.GetNumber():
-			return nil
-		}
+		return state.GetRefused() != "" || (state.GetProblem() == "" && state.GetProgress().GetNext() > step.GetNumber())
+	})
+	switch {
+	case !ended:
+		return fmt.Errorf("partition %d: nothing happened for %v: %v", partition, restorePatience, state)
+	case state.GetRefused() != "":
+		return fmt.Errorf("partition %d: %s", partition, state.GetRefused())
 	}
-	return fmt.Errorf("partition %d: nothing happened for %v: %v", partition, restorePatience, state)
+	return nil
 }
 
 // offerStep sends a step to one node after the other until one is the master; nil: none is.
