@@ -849,10 +849,18 @@ type Turn struct {
 	// request may run again.
 	Decides bool `protobuf:"varint,161,opt,name=decides,proto3" json:"decides,omitempty"`
 	// An entry that was committed before this turn ran, and that it depends on: the previous actor's
-	// prepared turn or, with decides, the next actor's answer.
+	// prepared turn or, with decides, the next actor's answer. Absent if the turn's own entry has that.
 	After *LogPosition `protobuf:"bytes,162,opt,name=after,proto3" json:"after,omitempty"`
-	// Set in each turn of a local transaction. Written from level 5 on.
-	Local         *LocalPart `protobuf:"bytes,163,opt,name=local,proto3" json:"local,omitempty"`
+	// Set in each turn of a transaction's last segment, if that has several. Written from level 5 on.
+	Local *LocalPart `protobuf:"bytes,163,opt,name=local,proto3" json:"local,omitempty"`
+	// Numbers the atomic send that the turn handles, in place of request. The sender's turn ends in the same entry, so no
+	// answer is stored. Absent in a local transaction, which has no numbers.
+	Unanswered *RequestID `protobuf:"bytes,164,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
+	// Set if reply is a forwarded one, or is on its way to an actor that has forwarded: the short hash of the actor whose
+	// handler returned it; see Answer.actor. Even the session of atomic sends stores such a reply.
+	ReplyOrigin uint32 `protobuf:"fixed32,165,opt,name=reply_origin,json=replyOrigin,proto3" json:"reply_origin,omitempty"`
+	// An erasure has removed the forwarded reply before it got here.
+	ReplyLost     bool `protobuf:"varint,166,opt,name=reply_lost,json=replyLost,proto3" json:"reply_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1125,8 +1133,30 @@ func (x *Turn) GetLocal() *LocalPart {
 	return nil
 }
 
-// LocalPart is what a turn knows of its local transaction: one whose actors share a group. Its turns are all in one
-// entry, from the last actor's to the first one's. None is prepared, and only the first actor's has a request ID.
+func (x *Turn) GetUnanswered() *RequestID {
+	if x != nil {
+		return x.Unanswered
+	}
+	return nil
+}
+
+func (x *Turn) GetReplyOrigin() uint32 {
+	if x != nil {
+		return x.ReplyOrigin
+	}
+	return 0
+}
+
+func (x *Turn) GetReplyLost() bool {
+	if x != nil {
+		return x.ReplyLost
+	}
+	return false
+}
+
+// LocalPart is what a turn knows of the last segment of its transaction: the consecutive actors that share the last
+// actor's group. Their turns are all in one entry, from the last actor's to the first one's. None is prepared, and only the
+// first one has a request ID. Before level 7, that segment is the whole transaction.
 type LocalPart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A random number that all its turns have.
@@ -1213,7 +1243,7 @@ type PreparedTurn struct {
 	Began int64         `protobuf:"varint,5,opt,name=began,proto3" json:"began,omitempty"`
 	Trace *TraceContext `protobuf:"bytes,6,opt,name=trace,proto3" json:"trace,omitempty"`
 	// The transaction is known to be committed, so nothing is sent. Set by a restore into another number
-	// of partitions.
+	// of partitions. If the turn has forwarded, it then has the receiver's reply.
 	Committed     bool `protobuf:"varint,7,opt,name=committed,proto3" json:"committed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1306,6 +1336,8 @@ type AtomicSend struct {
 	FromKey  string `protobuf:"bytes,2,opt,name=from_key,json=fromKey,proto3" json:"from_key,omitempty"`
 	// The actors that have prepared their turns, the first one first.
 	Locked []*ActorName `protobuf:"bytes,3,rep,name=locked,proto3" json:"locked,omitempty"`
+	// See Send. Written from level 7 on.
+	Forward bool `protobuf:"varint,11,opt,name=forward,proto3" json:"forward,omitempty"`
 	// See Send.
 	ReplyTo       string `protobuf:"bytes,4,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
 	CorrelationId string `protobuf:"bytes,5,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1319,7 +1351,11 @@ type AtomicSend struct {
 	GiveUp *Rejection `protobuf:"bytes,9,opt,name=give_up,json=giveUp,proto3" json:"give_up,omitempty"`
 	// Nothing older waits for the transaction, so the command may wait for an older lock, until a Hurry arrives. Sent
 	// from level 5 on.
-	Patient       bool `protobuf:"varint,10,opt,name=patient,proto3" json:"patient,omitempty"`
+	Patient bool `protobuf:"varint,10,opt,name=patient,proto3" json:"patient,omitempty"`
+	// See Send. Sent from level 7 on, as is in_order.
+	Overtakes bool `protobuf:"varint,12,opt,name=overtakes,proto3" json:"overtakes,omitempty"`
+	// The transaction runs again after ABORT_OUT_OF_ORDER, so no send may overtake another.
+	InOrder       bool `protobuf:"varint,13,opt,name=in_order,json=inOrder,proto3" json:"in_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1375,6 +1411,13 @@ func (x *AtomicSend) GetLocked() []*ActorName {
 	return nil
 }
 
+func (x *AtomicSend) GetForward() bool {
+	if x != nil {
+		return x.Forward
+	}
+	return false
+}
+
 func (x *AtomicSend) GetReplyTo() string {
 	if x != nil {
 		return x.ReplyTo
@@ -1420,6 +1463,20 @@ func (x *AtomicSend) GetGiveUp() *Rejection {
 func (x *AtomicSend) GetPatient() bool {
 	if x != nil {
 		return x.Patient
+	}
+	return false
+}
+
+func (x *AtomicSend) GetOvertakes() bool {
+	if x != nil {
+		return x.Overtakes
+	}
+	return false
+}
+
+func (x *AtomicSend) GetInOrder() bool {
+	if x != nil {
+		return x.InOrder
 	}
 	return false
 }
@@ -2596,8 +2653,15 @@ type Send struct {
 	CorrelationId string `protobuf:"bytes,11,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	// The turn that made the send, if its trace is recorded. Written from level 2 on.
 	Trace *TraceContext `protobuf:"bytes,20,opt,name=trace,proto3" json:"trace,omitempty"`
-	// In a compensation: why the receiver rejected. Written from level 3 on.
-	Rejection     *Rejection `protobuf:"bytes,80,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	// In a compensation: why the receiver rejected. Written from level 3 on. In a reply: it has an abort, and stands for a
+	// forwarded reply that is lost; see Turn.reply_lost.
+	Rejection *Rejection `protobuf:"bytes,80,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	// In an atomic send: the receiver's reply becomes the sender's. A list of atomic sends has at most one such send.
+	// Written from level 7 on, as is overtakes.
+	Forward bool `protobuf:"varint,81,opt,name=forward,proto3" json:"forward,omitempty"`
+	// In an atomic send: it runs before a send that the handlers made earlier. That one might end the transaction too, so
+	// this one may only succeed, or end with ABORT_OUT_OF_ORDER.
+	Overtakes     bool `protobuf:"varint,82,opt,name=overtakes,proto3" json:"overtakes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2721,6 +2785,20 @@ func (x *Send) GetRejection() *Rejection {
 		return x.Rejection
 	}
 	return nil
+}
+
+func (x *Send) GetForward() bool {
+	if x != nil {
+		return x.Forward
+	}
+	return false
+}
+
+func (x *Send) GetOvertakes() bool {
+	if x != nil {
+		return x.Overtakes
+	}
+	return false
 }
 
 // TimerChange sets or removes a timer of an actor.
@@ -3626,7 +3704,9 @@ type Answer struct {
 	// 1: the answer has nothing to erase. Written from level 3 on, as is erased.
 	Actor uint32 `protobuf:"fixed32,130,opt,name=actor,proto3" json:"actor,omitempty"`
 	// An erasure has removed the reply, the rejection's message and the digests.
-	Erased        bool `protobuf:"varint,131,opt,name=erased,proto3" json:"erased,omitempty"`
+	Erased bool `protobuf:"varint,131,opt,name=erased,proto3" json:"erased,omitempty"`
+	// See Turn.reply_origin. That actor's erasure erases the answer too. Written from level 7 on.
+	Origin        uint32 `protobuf:"fixed32,132,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3743,6 +3823,13 @@ func (x *Answer) GetErased() bool {
 		return x.Erased
 	}
 	return false
+}
+
+func (x *Answer) GetOrigin() uint32 {
+	if x != nil {
+		return x.Origin
+	}
+	return 0
 }
 
 // AppliedRow names the last entry that the rows of a group include. It is written in the same
@@ -6026,7 +6113,8 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xce\t\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xca\n" +
+	"\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -6064,7 +6152,13 @@ const file_log_proto_rawDesc = "" +
 	"\bprepared\x18\xa0\x01 \x01(\v2\x18.ringmaster.PreparedTurnR\bprepared\x12\x19\n" +
 	"\adecides\x18\xa1\x01 \x01(\bR\adecides\x12.\n" +
 	"\x05after\x18\xa2\x01 \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12,\n" +
-	"\x05local\x18\xa3\x01 \x01(\v2\x15.ringmaster.LocalPartR\x05localJ\x04\b\n" +
+	"\x05local\x18\xa3\x01 \x01(\v2\x15.ringmaster.LocalPartR\x05local\x126\n" +
+	"\n" +
+	"unanswered\x18\xa4\x01 \x01(\v2\x15.ringmaster.RequestIDR\n" +
+	"unanswered\x12\"\n" +
+	"\freply_origin\x18\xa5\x01 \x01(\aR\vreplyOrigin\x12\x1e\n" +
+	"\n" +
+	"reply_lost\x18\xa6\x01 \x01(\bR\treplyLostJ\x04\b\n" +
 	"\x10\x14\"\x96\x01\n" +
 	"\tLocalPart\x12 \n" +
 	"\vtransaction\x18\x01 \x01(\x06R\vtransaction\x12&\n" +
@@ -6078,12 +6172,13 @@ const file_log_proto_rawDesc = "" +
 	"\arequest\x18\x04 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x14\n" +
 	"\x05began\x18\x05 \x01(\x03R\x05began\x12.\n" +
 	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
-	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xea\x02\n" +
+	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xbd\x03\n" +
 	"\n" +
 	"AtomicSend\x12\x1b\n" +
 	"\tfrom_kind\x18\x01 \x01(\tR\bfromKind\x12\x19\n" +
 	"\bfrom_key\x18\x02 \x01(\tR\afromKey\x12-\n" +
-	"\x06locked\x18\x03 \x03(\v2\x15.ringmaster.ActorNameR\x06locked\x12\x19\n" +
+	"\x06locked\x18\x03 \x03(\v2\x15.ringmaster.ActorNameR\x06locked\x12\x18\n" +
+	"\aforward\x18\v \x01(\bR\aforward\x12\x19\n" +
 	"\breply_to\x18\x04 \x01(\tR\areplyTo\x12%\n" +
 	"\x0ecorrelation_id\x18\x05 \x01(\tR\rcorrelationId\x12$\n" +
 	"\x04rest\x18\x06 \x03(\v2\x10.ringmaster.SendR\x04rest\x12\x14\n" +
@@ -6091,7 +6186,9 @@ const file_log_proto_rawDesc = "" +
 	"\x05after\x18\b \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12.\n" +
 	"\agive_up\x18\t \x01(\v2\x15.ringmaster.RejectionR\x06giveUp\x12\x18\n" +
 	"\apatient\x18\n" +
-	" \x01(\bR\apatient\"7\n" +
+	" \x01(\bR\apatient\x12\x1c\n" +
+	"\tovertakes\x18\f \x01(\bR\tovertakes\x12\x19\n" +
+	"\bin_order\x18\r \x01(\bR\ainOrder\"7\n" +
 	"\aErasure\x12,\n" +
 	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\x91\x01\n" +
 	"\n" +
@@ -6181,7 +6278,7 @@ const file_log_proto_rawDesc = "" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x12\x18\n" +
-	"\adeleted\x18\x04 \x01(\bR\adeleted\"\xb2\x03\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\"\xea\x03\n" +
 	"\x04Send\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
@@ -6197,7 +6294,9 @@ const file_log_proto_rawDesc = "" +
 	" \x01(\tR\areplyTo\x12%\n" +
 	"\x0ecorrelation_id\x18\v \x01(\tR\rcorrelationId\x12.\n" +
 	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x123\n" +
-	"\trejection\x18P \x01(\v2\x15.ringmaster.RejectionR\trejection\"\x93\x01\n" +
+	"\trejection\x18P \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x18\n" +
+	"\aforward\x18Q \x01(\bR\aforward\x12\x1c\n" +
+	"\tovertakes\x18R \x01(\bR\tovertakes\"\x93\x01\n" +
 	"\vTimerChange\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x05timer\x18\x02 \x01(\v2\x11.ringmaster.TimerR\x05timer\x12\x17\n" +
@@ -6270,7 +6369,7 @@ const file_log_proto_rawDesc = "" +
 	"SessionRow\x12\x18\n" +
 	"\atouched\x18\x01 \x01(\x03R\atouched\x12\x1b\n" +
 	"\tlow_water\x18\x02 \x01(\x04R\blowWater\x12,\n" +
-	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xdd\x02\n" +
+	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xf6\x02\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x123\n" +
@@ -6284,7 +6383,8 @@ const file_log_proto_rawDesc = "" +
 	"replyApart\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
-	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\x8d\b\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\x12\x17\n" +
+	"\x06origin\x18\x84\x01 \x01(\aR\x06origin\"\x8d\b\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -6612,76 +6712,77 @@ var file_log_proto_depIdxs = []int32{
 	11, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
 	68, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
 	10, // 19: ringmaster.Turn.local:type_name -> ringmaster.LocalPart
-	27, // 20: ringmaster.LocalPart.sends:type_name -> ringmaster.Send
-	9,  // 21: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
-	69, // 22: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
-	27, // 23: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
-	2,  // 24: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
-	3,  // 25: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
-	70, // 26: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
-	27, // 27: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
-	68, // 28: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
-	4,  // 29: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
-	14, // 30: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
-	14, // 31: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
-	17, // 32: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
-	19, // 33: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	21, // 34: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	22, // 35: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	23, // 36: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
-	24, // 37: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
-	12, // 38: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
-	71, // 39: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
-	20, // 40: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	4,  // 41: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
-	4,  // 42: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
-	4,  // 43: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
-	4,  // 44: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	4,  // 45: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
-	20, // 46: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 47: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 48: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	29, // 49: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 50: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 51: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	20, // 52: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 53: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	25, // 54: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	35, // 55: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	38, // 56: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 57: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	33, // 58: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	42, // 59: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	49, // 60: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 61: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	41, // 62: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	15, // 63: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	72, // 64: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
-	40, // 65: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
-	44, // 66: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	49, // 67: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	49, // 68: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	54, // 69: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	63, // 70: ringmaster.UnconfirmedStarts.starts:type_name -> ringmaster.UnconfirmedStarts.Start
-	53, // 71: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	55, // 72: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	61, // 73: ringmaster.Table.members:type_name -> ringmaster.Member
-	62, // 74: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	58, // 75: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	59, // 76: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	60, // 77: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	57, // 78: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	56, // 79: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 80: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	62, // 81: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	49, // 82: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	49, // 83: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	64, // 84: ringmaster.UnconfirmedStarts.Start.terms:type_name -> ringmaster.UnconfirmedStarts.Start.TermsEntry
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	2,  // 20: ringmaster.Turn.unanswered:type_name -> ringmaster.RequestID
+	27, // 21: ringmaster.LocalPart.sends:type_name -> ringmaster.Send
+	9,  // 22: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
+	69, // 23: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
+	27, // 24: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
+	2,  // 25: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
+	3,  // 26: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
+	70, // 27: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
+	27, // 28: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
+	68, // 29: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
+	4,  // 30: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
+	14, // 31: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
+	14, // 32: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
+	17, // 33: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
+	19, // 34: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	21, // 35: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	22, // 36: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	23, // 37: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	24, // 38: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	12, // 39: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
+	71, // 40: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
+	20, // 41: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 42: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 43: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 44: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 45: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	4,  // 46: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	20, // 47: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 48: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 49: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	29, // 50: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 51: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 52: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	20, // 53: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 54: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	25, // 55: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	35, // 56: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	38, // 57: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 58: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	33, // 59: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	42, // 60: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	49, // 61: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 62: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	41, // 63: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	15, // 64: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
+	72, // 65: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	40, // 66: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
+	44, // 67: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	49, // 68: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	49, // 69: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	54, // 70: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	63, // 71: ringmaster.UnconfirmedStarts.starts:type_name -> ringmaster.UnconfirmedStarts.Start
+	53, // 72: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	55, // 73: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	61, // 74: ringmaster.Table.members:type_name -> ringmaster.Member
+	62, // 75: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	58, // 76: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	59, // 77: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	60, // 78: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	57, // 79: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	56, // 80: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 81: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	62, // 82: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	49, // 83: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	49, // 84: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	64, // 85: ringmaster.UnconfirmedStarts.Start.terms:type_name -> ringmaster.UnconfirmedStarts.Start.TermsEntry
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }

@@ -37,6 +37,9 @@ const (
 	Abort_ABORT_FAILED Abort = 3
 	// The caller gets CODE_INVALID.
 	Abort_ABORT_INVALID Abort = 4
+	// A send that overtook another did not succeed. The first actor starts again, and keeps the order of the sends.
+	// Written from level 7 on.
+	Abort_ABORT_OUT_OF_ORDER Abort = 5
 )
 
 // Enum value maps for Abort.
@@ -47,13 +50,15 @@ var (
 		2: "ABORT_BUSY",
 		3: "ABORT_FAILED",
 		4: "ABORT_INVALID",
+		5: "ABORT_OUT_OF_ORDER",
 	}
 	Abort_value = map[string]int32{
-		"ABORT_UNSPECIFIED": 0,
-		"ABORT_CONFLICT":    1,
-		"ABORT_BUSY":        2,
-		"ABORT_FAILED":      3,
-		"ABORT_INVALID":     4,
+		"ABORT_UNSPECIFIED":  0,
+		"ABORT_CONFLICT":     1,
+		"ABORT_BUSY":         2,
+		"ABORT_FAILED":       3,
+		"ABORT_INVALID":      4,
+		"ABORT_OUT_OF_ORDER": 5,
 	}
 )
 
@@ -974,14 +979,15 @@ const file_ringmaster_transaction_proto_rawDesc = "" +
 	"overloaded\x12\x14\n" +
 	"\x05waits\x18\x06 \x01(\x04R\x05waits\x12\x16\n" +
 	"\x06waited\x18\a \x01(\x03R\x06waited\x12\x1c\n" +
-	"\tconflicts\x18\b \x01(\x04R\tconflicts*g\n" +
+	"\tconflicts\x18\b \x01(\x04R\tconflicts*\x7f\n" +
 	"\x05Abort\x12\x15\n" +
 	"\x11ABORT_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eABORT_CONFLICT\x10\x01\x12\x0e\n" +
 	"\n" +
 	"ABORT_BUSY\x10\x02\x12\x10\n" +
 	"\fABORT_FAILED\x10\x03\x12\x11\n" +
-	"\rABORT_INVALID\x10\x04B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\rABORT_INVALID\x10\x04\x12\x16\n" +
+	"\x12ABORT_OUT_OF_ORDER\x10\x05B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_transaction_proto_rawDescOnce sync.Once

@@ -2848,7 +2848,9 @@ type Reply struct {
 	// The work did not run, because it is held for crashes: the ID of its CrashRecord.
 	Hold uint64 `protobuf:"varint,141,opt,name=hold,proto3" json:"hold,omitempty"`
 	// With Cause.lock: identifies the read lock.
-	Lock          uint64 `protobuf:"fixed64,160,opt,name=lock,proto3" json:"lock,omitempty"`
+	Lock uint64 `protobuf:"fixed64,160,opt,name=lock,proto3" json:"lock,omitempty"`
+	// In the answer to an atomic send: Turn.reply_origin of the payload.
+	Origin        uint32 `protobuf:"fixed32,161,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3047,6 +3049,13 @@ func (x *Reply) GetHold() uint64 {
 func (x *Reply) GetLock() uint64 {
 	if x != nil {
 		return x.Lock
+	}
+	return 0
+}
+
+func (x *Reply) GetOrigin() uint32 {
+	if x != nil {
+		return x.Origin
 	}
 	return 0
 }
@@ -6468,7 +6477,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xd2\x05\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\xeb\x05\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -6495,7 +6504,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x0fdepends_on_time\x18\\ \x01(\bR\rdependsOnTime\x12*\n" +
 	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\x12\x13\n" +
 	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\x12\x13\n" +
-	"\x04lock\x18\xa0\x01 \x01(\x06R\x04lock\"3\n" +
+	"\x04lock\x18\xa0\x01 \x01(\x06R\x04lock\x12\x17\n" +
+	"\x06origin\x18\xa1\x01 \x01(\aR\x06origin\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +

@@ -3,6 +3,8 @@ package protocol
 import (
 	"encoding/binary"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,6 +28,12 @@ func ClientOfReply(key []byte) (string, bool) {
 		return "", false
 	}
 	return string(key[:len(key)-replyKeyTail]), true
+}
+
+// ActorTag returns messages.Answer.actor, which is above the tags that name no actor. It is too short to identify a key. If two
+// actors of a partition have the same one, erasing either also erases the other's stored replies. It is stored, and must never change.
+func ActorTag(kind, key string) uint32 {
+	return max(uint32((xxhash.Sum64String(kind)*31+xxhash.Sum64String(key))>>32), 2)
 }
 
 // ReplyOf returns the reply of a logged turn.

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"encoding/binary"
 	"strings"
 
@@ -74,7 +75,17 @@ func CopyNotes() []byte {
 	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), 2*rejectionNotesMax+1)
 }
 
-// IsRejectionNotes reports whether a name comes from RejectionNotes, OldRejectionNotes, TopicNotes or CopyNotes.
+// ForwardNotes is RejectionNotes for the replies that other actors have forwarded from the actors of a kind. Its only note is
+// that of the session's own partition. With everywhere, that note stands for all partitions.
+func ForwardNotes(kindTag uint32, everywhere bool) []byte {
+	number := 2*rejectionNotesMax + 2 + 2*(kindTag%rejectionNotesMax)
+	if everywhere {
+		number++
+	}
+	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), uint16(number))
+}
+
+// IsRejectionNotes reports whether a name comes from RejectionNotes, or from one of the functions after it.
 func IsRejectionNotes(client string) bool {
 	return len(client) == len(rejectionNotesPrefix)+2 && strings.HasPrefix(client, rejectionNotesPrefix)
 }
@@ -82,6 +93,41 @@ func IsRejectionNotes(client string) bool {
 // IsAborted reports whether a turn only ends an attempt of a transaction that no behavior has rejected.
 func IsAborted(t *messages.Turn) bool {
 	return t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+}
+
+// RunsAgain reports whether an abort makes its transaction start again. Neither callers nor histories learn of it.
+func RunsAgain(why *messages.Rejection) bool {
+	return why.GetAbort() == messages.Abort_ABORT_CONFLICT || why.GetAbort() == messages.Abort_ABORT_OUT_OF_ORDER
+}
+
+// RequestOf returns the ID of a turn's request, whether or not its answer is stored.
+func RequestOf(t *messages.Turn) *messages.RequestID {
+	return cmp.Or(t.GetRequest(), t.GetUnanswered())
+}
+
+// ForwardIn returns the atomic send whose reply an earlier actor waits for, or nil.
+func ForwardIn(sends []*messages.Send) *messages.Send {
+	for _, s := range sends {
+		if s.GetForward() {
+			return s
+		}
+	}
+	return nil
+}
+
+// Forwards reports whether the reply of an actor's turn is another actor's. sends are the atomic sends that follow the turn.
+func Forwards(kind, key string, sends []*messages.Send) bool {
+	s := ForwardIn(sends)
+	return s != nil && s.GetFromKind() == kind && s.GetFromKey() == key
+}
+
+// LostReply returns what the command of a sender's ReplyTo gets in place of a forwarded reply that an erasure has removed. The
+// abort tells it from the rejection of a handler.
+func LostReply() *messages.Rejection {
+	return &messages.Rejection{
+		Code: "reply_lost", Abort: messages.Abort_ABORT_FAILED,
+		Message: "the command took effect, but its forwarded reply was erased with the actor that gave it",
+	}
 }
 
 // StartsTransaction reports whether a prepared turn is that of its transaction's first actor.
