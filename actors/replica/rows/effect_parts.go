@@ -20,6 +20,11 @@ type partDecoder struct {
 	atomics    slab[decodedAtomic]
 	positions  slab[messages.LogPosition]
 	locals     slab[decodedLocal]
+	// kept is set within a prepared turn, which becomes a row as it is.
+	kept bool
+	// The turns of a transaction repeat its remaining sends and its locked actors.
+	sends  repeated[messages.Send]
+	locked repeated[messages.ActorName]
 	// names caches recent names of methods, buckets, tasks and nodes, by a hash.
 	names [32]string
 }
@@ -34,7 +39,11 @@ type decodedCause struct {
 // slab allocates values that are used until reset.
 type slab[T any] struct{ used []T }
 
-func (s *slab[T]) next() *T {
+// next returns an unused value. A kept one is in new memory, so it outlasts reset.
+func (s *slab[T]) next(kept bool) *T {
+	if kept {
+		return new(T)
+	}
 	if len(s.used) == cap(s.used) {
 		s.used = make([]T, 0, max(2*cap(s.used), 4)) // the values so far stay where they are
 	}
@@ -56,6 +65,7 @@ func (p *partDecoder) reset() {
 	p.atomics.reset()
 	p.positions.reset()
 	p.locals.reset()
+	p.sends, p.locked = repeated[messages.Send]{}, repeated[messages.ActorName]{}
 }
 
 // name returns b as a string, which it allocates only if it has not seen it recently.
@@ -81,7 +91,7 @@ func orKnown(err error, data []byte, m proto.Message) error {
 }
 
 func (p *partDecoder) bucketWrite(data []byte, t *messages.Turn) error {
-	w := p.writes.next()
+	w := p.writes.next(p.kept)
 	t.Buckets = append(t.Buckets, w)
 	return orKnown(eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
@@ -101,7 +111,7 @@ func (p *partDecoder) bucketWrite(data []byte, t *messages.Turn) error {
 }
 
 func (p *partDecoder) indexChange(data []byte, e *messages.Entry) error {
-	c := p.indexes.next()
+	c := p.indexes.next(p.kept)
 	e.Indexes = append(e.Indexes, c)
 	return orKnown(eachField(data, func(tag, number uint64, value []byte) error {
 		switch {
@@ -154,7 +164,7 @@ func (p *partDecoder) timer(data []byte, timer *messages.Timer) error {
 }
 
 func (p *partDecoder) task(data []byte, t *messages.Turn) error {
-	w := p.tasks.next()
+	w := p.tasks.next(p.kept)
 	t.Works = append(t.Works, w)
 	return orKnown(eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
@@ -214,7 +224,7 @@ func (p *partDecoder) taskState(data []byte, s *messages.TaskState) error {
 }
 
 func (p *partDecoder) cause(data []byte, t *messages.Turn) error {
-	c := p.causes.next()
+	c := p.causes.next(p.kept)
 	t.Cause = &c.cause
 	return orKnown(eachField(data, func(tag, _ uint64, value []byte) error {
 		if tag == 160<<3|length && c.cause.Cause == nil {

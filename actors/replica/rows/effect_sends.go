@@ -60,7 +60,7 @@ type decodedDelivery struct {
 }
 
 func (p *partDecoder) deliveryCause(data []byte, cause *messages.Cause) error {
-	c := p.deliveries.next()
+	c := p.deliveries.next(p.kept)
 	d := &c.delivery
 	cause.Cause, c.cause.Delivery = &c.cause, d
 	return eachField(data, func(tag, number uint64, value []byte) error {

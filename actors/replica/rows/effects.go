@@ -170,6 +170,13 @@ func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) e
 			return d.parts.after(value, t)
 		case 163<<3 | length:
 			return d.parts.local(value, t)
+		case 164<<3 | length:
+			if t.Unanswered == nil {
+				t.Unanswered = &messages.RequestID{}
+			}
+			return decodeRequestID(value, t.GetUnanswered())
+		case 165<<3 | fixed32:
+			t.ReplyOrigin = uint32(number)
 		default:
 			if tag>>3 < rareTurnFields {
 				return unknownField("Turn", tag)
@@ -193,9 +200,12 @@ func appendRare(b []byte, tag, number uint64, value []byte) []byte {
 		return protowire.AppendFixed64(protowire.AppendVarint(b, tag), number)
 	case length:
 		return protowire.AppendBytes(protowire.AppendVarint(b, tag), value)
+	case fixed32:
+		return protowire.AppendFixed32(protowire.AppendVarint(b, tag), uint32(number))
 	}
-	// No known field has another type, so only the field's number matters for the error.
-	return protowire.AppendFixed32(protowire.AppendTag(b, protowire.Number(tag>>3), protowire.Fixed32Type), 0)
+	// No known field is a group, so only the field's number matters for the error.
+	field := protowire.Number(tag >> 3)
+	return protowire.AppendGroup(protowire.AppendTag(b, field, protowire.StartGroupType), field, nil)
 }
 
 // shared returns b as a string. If that equals before, it returns before and allocates nothing.
@@ -248,6 +258,7 @@ func decodeChange(data []byte, change *messages.StateChange, whole *messages.Sta
 // The wire types of the fields, as they appear in their tags.
 const (
 	varint  = uint64(protowire.VarintType)
+	fixed32 = uint64(protowire.Fixed32Type)
 	fixed64 = uint64(protowire.Fixed64Type)
 	length  = uint64(protowire.BytesType)
 )
@@ -268,6 +279,10 @@ func eachField(data []byte, visit func(tag, number uint64, value []byte) error) 
 			number, n = protowire.ConsumeVarint(data)
 		case protowire.Fixed64Type:
 			number, n = protowire.ConsumeFixed64(data)
+		case protowire.Fixed32Type:
+			var short uint32
+			short, n = protowire.ConsumeFixed32(data)
+			number = uint64(short)
 		case protowire.BytesType:
 			value, n = protowire.ConsumeBytes(data)
 			if n > 0 {
