@@ -237,6 +237,9 @@ func (a *Activation) finishCommand(m *Method, t *turn, state, rep proto.Message,
 		return Effects{}, a.rollBack(err)
 	}
 	if r := RejectionOf(err); r != nil {
+		if a.host != nil && a.host.Request.Overtakes {
+			return Effects{}, a.rollBack(invalidf("%s of %s has rejected ahead of an earlier send", m.Name, a.id))
+		}
 		if err := a.rollBack(nil); err != nil {
 			return Effects{}, err
 		}
@@ -256,13 +259,16 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	if err := t.checkEffects(m); err != nil {
 		return Effects{}, err
 	}
+	if err := t.checkForwarded(m, rep); err != nil {
+		return Effects{}, err
+	}
 	reply, err := a.encodeReply(m, rep)
 	if err != nil {
 		return Effects{}, err
 	}
 	effects := Effects{Reply: reply, Atomic: t.remainingAtomic()}
 	if t.effects != nil && t.effects.deleted {
-		if err := a.checkSize(m, 0, len(reply), t.effects); err != nil {
+		if err := t.checkSize(m, 0, &effects); err != nil {
 			return Effects{}, err
 		}
 		t.effects.moveTo(a, &effects)
@@ -288,7 +294,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	if changed {
 		stateBytes = len(next)
 	}
-	if err := a.checkSize(m, stateBytes, len(reply), t.effects); err != nil {
+	if err := t.checkSize(m, stateBytes, &effects); err != nil {
 		return Effects{}, err
 	}
 	if t.effects != nil {

@@ -23,14 +23,15 @@ const (
 //	tx.State.Balance -= m.Amount
 //	Credit.Send(tx, m.To, &pb.Amount{Amount: m.Amount}, actors.Atomic())
 //
-// The commands run in the order of their sends, after the handler has returned. If one rejects, the
-// turn ends with that rejection. If one fails, so does the turn. A receiver may add atomic sends of
-// its own, which run before the remaining ones. After a conflict with another transaction, the cluster runs the handlers again.
+// The commands run after the handler has returned, with the result that they have in the order of their sends. If one
+// rejects, the turn ends with that rejection. If one fails, so does the turn. A receiver may add atomic sends of
+// its own, which precede the remaining ones. The cluster may run a handler early, or several times; one run takes effect.
 //
 // An atomic send can't be a query, and can't have [IfRejected]. With [ReplyTo], the reply arrives in a later turn, after the commit.
+// To answer with the receiver's reply, use [Command.Forward].
 //
-// Actors whose keys have the same tag transact in one commit. Otherwise each actor except the last
-// may be locked for several commits, so send to the busiest actor last.
+// Actors whose keys have the same tag transact in one commit. Otherwise each further group of partitions adds two commits, and
+// each actor except the last may be locked for several of them, so send to the busiest actor last.
 // An atomic send may overtake earlier sends that are not atomic.
 //
 // The turn fails if its transaction names an actor twice, exceeds [TransactionActorsMax] or

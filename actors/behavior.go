@@ -57,6 +57,8 @@ type Behavior struct {
 	// upgrades maps a version to the function that upgrades a state to it.
 	upgrades              map[uint64]func(state proto.Message) error
 	activated, passivated func(a *Activation)
+	// around are the functions of Around, the outermost first.
+	around []wrapper
 	// expected are the state types of the options, for Define to compare.
 	expected             []expectation
 	turnLimit, idleAfter time.Duration
@@ -174,7 +176,7 @@ func Define(kind string, options ...Option) *Behavior {
 	protocol.DeclareKind(kind, b.state.Descriptor())
 	b.hints.Declared = library.Declared{
 		Topics: protocol.TopicTokens(), Grace: b.presence.grace,
-		MaxReply: b.replyBytesMax, MaxValue: b.valueBytesMax, MaxEffects: b.effectsBytesMax,
+		MaxReply: b.replyBytesMax, MaxValue: b.valueBytesMax, MaxEffects: b.effectsBytesMax, Around: len(b.around) > 0,
 	}
 	return b
 }

@@ -39,7 +39,15 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 			if (m.joins || in.Claims.GetAttachment() != nil) && !tx.acceptJoin(m, &in) {
 				return tx.finishWithoutHandler(), nil
 			}
-			rep, err := handle(tx, req)
+			if lost := lostReply(&in); lost != nil && b.hints.Workflow == nil { // a workflow fails its step instead
+				return a.finishCommand(m, &tx.turn, nil, nil, lost)
+			}
+			var rep proto.Message
+			if len(b.around) == 0 {
+				rep, err = handle(tx, req)
+			} else {
+				rep, err = aroundCommand(tx, m, req, handle)
+			}
 			if m.joins && err == nil && !tx.failed() {
 				tx.finishJoin(rep)
 			}
@@ -75,7 +83,13 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 					err = refusal(m, a.id, read.unavailable)
 				}
 			}()
-			rep, err := handle(View[S]{State: a.state.(S), actor: a.id, now: in.Now, read: read}, req)
+			v := View[S]{State: a.state.(S), actor: a.id, now: in.Now, read: read}
+			var rep proto.Message
+			if len(b.around) == 0 {
+				rep, err = handle(v, req)
+			} else {
+				rep, err = aroundQuery(v, m, in.From, req, handle)
+			}
 			if read.err != nil {
 				err = read.err
 			}

@@ -40,6 +40,8 @@ type pendingEffects struct {
 	timers map[string]*messages.Timer // nil for a canceled timer
 	// atomic are the sends with Atomic, which sends omits.
 	atomic []*messages.Send
+	// forwarded is the message that Forward has returned, or nil.
+	forwarded proto.Message
 	// canceled are the tasks that the turn cancels or replaces.
 	canceled []CanceledTask
 	// stopped are the tasks of earlier turns that the turn stops and does not cancel.

@@ -34,7 +34,7 @@ type sendSpec struct {
 	replyKind, replyTo string
 	replyType          protoreflect.MessageDescriptor
 	correlationID      string
-	atomic             bool
+	atomic, forward    bool
 
 	timed  bool
 	after  time.Duration
@@ -163,7 +163,7 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 	p := t.addMessage(len(payload) + len(key) + len(s.compensation.GetPayload()) + len(s.correlationID))
 	sent := &messages.Send{
 		Kind: to.kind, Key: key, Method: to.name, Payload: payload,
-		IfRejected: s.compensation, ReplyTo: s.replyTo, CorrelationId: s.correlationID,
+		IfRejected: s.compensation, ReplyTo: s.replyTo, CorrelationId: s.correlationID, Forward: s.forward,
 	}
 	if s.atomic {
 		t.addAtomic(to, sent)

@@ -124,7 +124,7 @@ func (t *turn) check(method string) {
 func (tx *Tx[S]) end() {
 	var none S
 	tx.State = none
-	tx.ended = true
+	tx.ended, tx.read.ended = true, true
 }
 
 // abort is the panic that ends a handler after an impossible effect or a failed read. The turn

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,6 +34,20 @@ func (b *Behavior) Warnings() []string {
 		}
 	}
 	return list
+}
+
+// forwardingBytesMax replaces TurnBytesMax for the turns that a forwarded reply passes, because their entries have that reply too.
+const forwardingBytesMax = TurnBytesMax / 2
+
+// checkSize is [Activation.checkSize] for a command. e has its reply and its atomic sends.
+func (t *turn) checkSize(m *Method, state int, e *Effects) error {
+	if t.atomic.GetForward() || protocol.ForwardIn(e.Atomic) != nil {
+		if size := state + len(e.Reply) + t.effects.size(); size > forwardingBytesMax {
+			return failed(nil, "%s of %s: the turn has %d bytes, more than the %d that a turn may have in a transaction with Forward",
+				m.Name, t.actor, size, forwardingBytesMax)
+		}
+	}
+	return t.activation.checkSize(m, state, len(e.Reply), t.effects)
 }
 
 // checkSize returns an error if a turn does not fit into a log entry.

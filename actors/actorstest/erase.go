@@ -16,7 +16,7 @@ func (w *World) EraseActor(_ context.Context, id actors.ActorID) error {
 // erase removes an actor's events and stored replies. The events keep their places, because positions
 // count them.
 func (w *World) erase(s *actorRecord) {
-	s.erasures++
+	w.justErased = append(w.justErased, s.id)
 	w.eraseFromTopics(s)
 	for i := range w.events {
 		if w.events[i].Actor == s.id {
@@ -24,10 +24,15 @@ func (w *World) erase(s *actorRecord) {
 		}
 	}
 	for key, a := range w.answers {
-		if key.actor == s.id && !a.erased {
+		if !a.erased && hasDataOf(s.id, key, a.reply) {
 			w.answers[key] = erasedAnswer(a.reply)
 		}
 	}
+}
+
+// hasDataOf reports whether a stored reply is an actor's own, or was forwarded from it.
+func hasDataOf(id actors.ActorID, key answerKey, r *messages.Reply) bool {
+	return key.actor == id || r.GetOrigin() == protocol.ActorTag(id.Kind, id.Key)
 }
 
 // erasedAnswer is what a retry gets instead of an erased reply.

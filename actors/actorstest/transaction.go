@@ -1,6 +1,7 @@
 package actorstest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -14,6 +15,8 @@ type handledTurn struct {
 	actor   *actorRecord
 	in      actors.Input
 	effects actors.Effects
+	// origin is messages.Turn.reply_origin, if the turn has forwarded.
+	origin uint32
 }
 
 // transact runs the atomic sends of a turn, if it has any. It returns the turns to apply, in the order of
@@ -39,13 +42,43 @@ func (w *World) transact(start handledTurn) ([]handledTurn, *messages.Reply) {
 	}
 	turns := append(prepared, last)
 	slices.Reverse(turns)
+	if last.effects.Rejection == nil {
+		passReplies(turns)
+	}
 	return turns, nil
+}
+
+// passReplies gives the turns that have forwarded their replies, and sends the replies that senders have asked for. turns start
+// with the last actor's.
+func passReplies(turns []handledTurn) {
+	var forwarded []byte
+	var origin uint32
+	for i := range turns {
+		t := &turns[i]
+		if id := t.actor.id; protocol.Forwards(id.Kind, id.Key, t.effects.Atomic) {
+			t.effects.Reply, t.origin = forwarded, origin
+		}
+		send := t.in.Atomic
+		if send.GetForward() {
+			forwarded, origin = t.effects.Reply, cmp.Or(t.origin, protocol.ActorTag(t.actor.id.Kind, t.actor.id.Key))
+		}
+		if method := send.GetReplyTo(); method != "" {
+			t.effects.Sends = append(t.effects.Sends, &messages.Send{
+				Kind: send.GetFromKind(), Key: send.GetFromKey(), Method: method, Payload: t.effects.Reply,
+				CorrelationId: send.GetCorrelationId(),
+			})
+		}
+	}
 }
 
 // handleAtomic runs the handler of the atomic send that follows some prepared turns.
 func (w *World) handleAtomic(prepared []handledTurn) (handledTurn, *messages.Reply) {
 	sends := prepared[len(prepared)-1].effects.Atomic
-	send, cause := sends[0], &messages.AtomicSend{Rest: sends[1:]}
+	send := sends[0]
+	cause := &messages.AtomicSend{
+		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(),
+		Forward: send.GetForward(), Rest: sends[1:],
+	}
 	for _, p := range prepared {
 		cause.Locked = append(cause.Locked, &messages.ActorName{Kind: p.actor.id.Kind, Key: p.actor.id.Key})
 	}
@@ -64,12 +97,6 @@ func (w *World) handleAtomic(prepared []handledTurn) (handledTurn, *messages.Rep
 	})
 	if err != nil {
 		return handledTurn{}, actors.ToReply(err)
-	}
-	if method := send.GetReplyTo(); method != "" && t.effects.Rejection == nil {
-		t.effects.Sends = append(t.effects.Sends, &messages.Send{
-			Kind: send.GetFromKind(), Key: send.GetFromKey(), Method: method, Payload: t.effects.Reply,
-			CorrelationId: send.GetCorrelationId(),
-		})
 	}
 	return t, nil
 }

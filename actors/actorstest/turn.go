@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"runtime/debug"
 	"strings"
 
@@ -72,12 +73,12 @@ func (w *World) invoke(ctx context.Context, inv actors.Invocation) *messages.Rep
 		}
 		return known.reply
 	}
-	erasures := s.erasures
+	w.justErased = nil
 	reply := w.run(s, in)
 	if isDurable(reply) {
 		w.answers[key] = answer{method: inv.Method, payload: string(inv.Payload), reply: reply}
 	}
-	if s.erasures > erasures && len(reply.GetPayload()) > 0 {
+	if len(reply.GetPayload()) > 0 && slices.ContainsFunc(w.justErased, func(id actors.ActorID) bool { return hasDataOf(id, key, reply) }) {
 		w.answers[key] = erasedAnswer(reply)
 	}
 	return reply
@@ -134,6 +135,7 @@ func (w *World) runAs(s *actorRecord, in actors.Input, isReport bool) *messages.
 	}
 	effects := turns[len(turns)-1].effects
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version, DependsOnTime: effects.DependsOnTime}
+	reply.Origin = turns[len(turns)-1].origin
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
 	}

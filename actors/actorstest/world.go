@@ -46,6 +46,8 @@ type World struct {
 	lastMember int
 	// answers are the replies to commands with an idempotency key.
 	answers map[answerKey]answer
+	// justErased are the actors that were erased since the last such command began.
+	justErased []actors.ActorID
 	// fakes maps a task's full name to the function given to Fake.
 	fakes map[string]func(ctx context.Context, payload []byte) ([]byte, error)
 	// callbacks are sorted by time.
@@ -66,9 +68,7 @@ type actorRecord struct {
 	shelf   memoryBuckets
 	live    *actors.Activation
 	// host has no logger in the copies on which Explore repeats a turn.
-	host library.Host
-	// erasures counts how often the actor was erased.
-	erasures    int
+	host        library.Host
 	failures    failures
 	publishedTo []actors.ActorID
 	members     []*Member

@@ -94,6 +94,9 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	if d.behavior.Hints().KeepsInputs {
 		d.fail("actors.KeepInputs is for 'actor undo', which cannot change runs")
 	}
+	if d.behavior.Hints().Declared.Around {
+		d.fail("actors.Around wraps handlers, and a workflow has none of its own; check the input in the workflow's function")
+	}
 	var result Out
 	*d.behavior.Hints() = library.Hints{
 		CachedBuckets:    journal.Parts(),

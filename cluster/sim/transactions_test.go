@@ -31,7 +31,7 @@ const dealPeriod = time.Second
 func marketConfig(seed uint64) Config {
 	cfg := trial{behaviors: func() []*actors.Behavior { return market(2) }}.config(seed)
 	cfg.Duration = 6 * time.Second
-	cfg.Partitions = 2 + int(seed%3)/2
+	cfg.Partitions = []int{2, 3, 6}[seed%3]
 	cfg.Nodes = 3
 	cfg.Engine = nil
 	cfg.liveClients = 0

@@ -88,7 +88,7 @@ func (d dealer) define(kind string, options ...actors.Option) *actors.Behavior {
 
 // The effects of a deal. The harmless ones neither fail nor start further transactions.
 var (
-	harmlessEffects = []string{"", "", "bucket", "event", "reply", "timer", "cancel", "task", "ballast", "delete", "erase", "reject"}
+	harmlessEffects = []string{"", "", "bucket", "event", "reply", "timer", "cancel", "task", "ballast", "long", "delete", "erase", "reject"}
 	dealEffects     = append([]string{"send", "relay", "errand", "timed", "filed", "fail"}, harmlessEffects...)
 )
 
@@ -106,7 +106,13 @@ func (d dealer) handle(tx purseTx, m deal) (purse, error) {
 	if m.GetEffect() == "reply" {
 		options = append(options, actors.ReplyTo(d.receipt), actors.CorrelationID(fmt.Sprint(m.GetNumber())))
 	}
-	for _, part := range m.GetParts() {
+	if m.GetEffect() == "long" {
+		reply.Ballast = make([]byte, 5000) // too much for the row of a session
+	}
+	for i, part := range m.GetParts() {
+		if m.GetForwards() && i == len(m.GetParts())-1 {
+			return dealers[part.GetKind()].deal.Forward(tx, part.GetKey(), part)
+		}
 		dealers[part.GetKind()].deal.Send(tx, part.GetKey(), part, options...)
 	}
 	return reply, nil
@@ -174,6 +180,7 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 	var all, purses []deal
 	for _, i := range r.Perm(len(purseKeys) + len(stallKeys))[:size] {
 		m := &trialpb.Deal{Number: 1 + r.Uint64N(1<<40)}
+		m.Forwards = m.GetNumber()%3 == 0
 		if i < len(purseKeys) {
 			m.Kind, m.Key = "purse", purseKeys[i]
 			purses = append(purses, m)
@@ -194,9 +201,18 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 		}
 		if len(all) > 0 {
 			sender := all[r.IntN(len(all))]
+			if all[0].GetNumber()%2 == 0 { // only the sends of one handler can change their order freely
+				sender = all[0]
+			}
 			sender.Parts = append(sender.Parts, m)
 		}
 		all = append(all, m)
+	}
+	for _, m := range all {
+		// A transaction carries one forwarded reply at a time.
+		for _, part := range m.GetParts() {
+			part.Forwards = part.GetForwards() && (m.GetEffect() != "reply" || slices.IndexFunc(all, deal.GetForwards) == slices.Index(all, part))
+		}
 	}
 	return all[0]
 }
@@ -210,9 +226,9 @@ func dealFrom(r *rand.Rand, key string) deal {
 	}
 }
 
-// makeDeal makes one deal of 1 to 5 actors. The history records the outcome.
+// makeDeal makes one deal of 1 to 7 actors. The history records the outcome.
 func makeDeal(c *Client) {
-	m := randomDeal(c.rng, 1+c.rng.IntN(5), dealEffects)
+	m := randomDeal(c.rng, 1+c.rng.IntN(5)+c.rng.IntN(5)/4*2, dealEffects)
 	call := dealers[m.GetKind()].deal.Call
 	switch c.rng.IntN(24) {
 	case 0:

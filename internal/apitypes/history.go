@@ -81,6 +81,8 @@ type TransactionView struct {
 	ID string `json:"id,omitempty"`
 	// Actors are KIND/KEY, in the order of their turns. Actors that later turns added are missing.
 	Actors []string `json:"actors"`
+	// ForwardedTo is the actor whose reply became that of the turn.
+	ForwardedTo string `json:"forwarded_to,omitempty"`
 }
 
 // The values of the parameter show of an actor's history. ShowStates includes ShowChanges.

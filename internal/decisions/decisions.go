@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -22,10 +24,11 @@ import (
 type Set struct {
 	mu       sync.Mutex
 	prepared map[actors.ActorID]*messages.PreparedTurn
-	// An atomic send that has arrived is in one of these: it has prepared a turn, or has an answer. The value of
-	// answered is true unless the answer is a rejection.
+	// An atomic send that has arrived is in one of these: it has prepared a turn, or has an answer.
 	preparedBy map[atomicSend]*messages.PreparedTurn
-	answered   map[atomicSend]bool
+	answered   map[atomicSend]*messages.Answer
+	// replies has the large forwarded replies, by their relative keys.
+	replies map[string][]byte
 }
 
 // atomicSend identifies an atomic send. No two partitions get the same number.
@@ -52,7 +55,7 @@ func (s *Set) Add(row *rows.Parsed) {
 	defer s.mu.Unlock()
 	if s.prepared == nil {
 		s.prepared = map[actors.ActorID]*messages.PreparedTurn{}
-		s.preparedBy, s.answered = map[atomicSend]*messages.PreparedTurn{}, map[atomicSend]bool{}
+		s.preparedBy, s.answered = map[atomicSend]*messages.PreparedTurn{}, map[atomicSend]*messages.Answer{}
 	}
 	switch v := row.Value.(type) {
 	case *messages.PreparedTurn:
@@ -62,9 +65,44 @@ func (s *Set) Add(row *rows.Parsed) {
 		}
 	case *messages.SessionRow:
 		for _, a := range v.GetAnswers() {
-			s.answered[atomicSend{row.Client, a.GetSequence()}] = a.GetRejection() == nil
+			s.answered[atomicSend{row.Client, a.GetSequence()}] = a
 		}
 	}
+}
+
+// AddReply is Add for the rows that only [Set.Forwarded] needs.
+func (s *Set) AddReply(row *messages.Row, parsed *rows.Parsed) {
+	if parsed.Sort != "reply" || !protocol.IsAtomicSession(parsed.Client) {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.replies == nil {
+		s.replies = map[string][]byte{}
+	}
+	s.replies[string(row.GetKey())] = slices.Clone(row.GetValue())
+}
+
+// Forwarded returns the answer with the reply that a committed turn waits for.
+func (s *Set) Forwarded(p *messages.PreparedTurn) *messages.Answer {
+	// An earlier restore has put the reply into the turn itself.
+	for protocol.ForwardIn(p.GetSends()) != nil && !p.GetCommitted() {
+		next := sendOf(p.GetRequest())
+		if a := s.answered[next]; a != nil {
+			a = proto.CloneOf(a)
+			if a.GetReplyApart() {
+				a.Reply = s.replies[string(protocol.ReplyKey(next.session, next.number, a.GetDigest()))]
+				a.ReplyDropped = a.Reply == nil
+			}
+			return a
+		}
+		p = s.preparedBy[next]
+	}
+	t := p.GetTurn()
+	if p.GetCommitted() {
+		return &messages.Answer{Reply: t.GetReply(), Origin: t.GetReplyOrigin(), ReplyDropped: t.GetReplyLost()}
+	}
+	return &messages.Answer{Reply: t.GetReply(), Origin: protocol.ActorTag(t.GetKind(), t.GetKey())}
 }
 
 // Locks reports whether an actor has a prepared turn.
@@ -77,8 +115,8 @@ func (s *Set) Committed(p *messages.PreparedTurn) bool {
 			return p != nil
 		}
 		next := sendOf(p.GetRequest())
-		if accepted, found := s.answered[next]; found {
-			return accepted
+		if a := s.answered[next]; a != nil {
+			return a.GetRejection() == nil
 		}
 		p = s.preparedBy[next]
 	}

@@ -80,6 +80,8 @@ var (
 	ContinuedTimers = add(7, "repeating timers that continue when a turn sets them again")
 	LargeReplies    = add(7, "storing replies above 4 KiB, so that a retry gets them too")
 	CanonicalAny    = add(7, "treating messages as equal if only the order of a map inside a protobuf `Any` differs")
+	Forwards        = add(7, "commands that answer with another actor's reply (`Forward`)")
+	WideSegments    = add(7, "transactions that take their commits for each group, not for each actor")
 	OrderedStops    = add(7, "stopping nodes that take turns (`--stop-wait`); upgraded nodes do this even before you finalize")
 	Tunnels         = add(7, "all requests between nodes on the port for links; upgraded nodes do this even before you finalize")
 )

@@ -188,7 +188,10 @@ func (c *conversion) indexEntry(row *messages.Row, p *rows.Parsed) error {
 }
 
 // reply copies a large reply to all partitions that get its session.
-func (c *conversion) reply(row *messages.Row, _ *rows.Parsed) error {
+func (c *conversion) reply(row *messages.Row, p *rows.Parsed) error {
+	if protocol.IsAtomicSession(p.Client) {
+		return nil
+	}
 	for _, t := range c.near {
 		if err := t.add(row); err != nil {
 			return err

@@ -90,6 +90,7 @@ func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 		return fmt.Errorf("rows of the type %q can't move to another partition", p.Sort)
 	}
 	transactions.Add(p)
+	transactions.AddReply(row, p)
 	switch v := p.Value.(type) {
 	case *messages.ActorRow:
 		s.kinds[p.Kind] = true

@@ -4,6 +4,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,8 +33,12 @@ func (c *conversion) prepared(row *messages.Row, p *rows.Parsed) error {
 	if !c.survey.decisions.Committed(prepared) {
 		return nil
 	}
-	prepared.Committed, prepared.Request = true, nil
 	turn := prepared.GetTurn()
+	if protocol.Forwards(p.Kind, p.Key, prepared.GetSends()) {
+		a := c.survey.decisions.Forwarded(prepared)
+		turn.Reply, turn.ReplyOrigin, turn.ReplyLost = a.GetReply(), a.GetOrigin(), a.GetReplyDropped()
+	}
+	prepared.Committed, prepared.Request = true, nil
 	if turn.GetCause() != nil { // the rest of the cause says where the reply goes
 		turn.Request = nil
 	}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +24,7 @@ type Part struct {
 	// Actors are those of apitypes.TransactionView. Place is the position of the turn's own actor.
 	Actors []string `json:"actors"`
 	Place  int      `json:"place,omitempty"`
-	// The turn of the last actor is neither prepared, nor does it decide a prepared turn.
+	// The turns of the last segment are neither prepared, nor do they decide prepared turns.
 	Prepared bool `json:"prepared,omitempty"`
 	Decides  bool `json:"decides,omitempty"`
 	Rejected bool `json:"rejected,omitempty"`
@@ -78,7 +79,7 @@ func (p *PartPage) add(index uint64, e *messages.Entry) {
 	for _, logged := range e.GetTurns() {
 		t := cmp.Or(logged.GetPrepared().GetTurn(), logged)
 		view := transactionOf(t, logged.GetPrepared())
-		if view == nil || t.GetLocal() != nil { // no recovery splits an entry
+		if view == nil || isLocal(t) { // no recovery splits an entry
 			continue
 		}
 		part := Part{
@@ -86,7 +87,7 @@ func (p *PartPage) add(index uint64, e *messages.Entry) {
 			Prepared: logged.GetPrepared() != nil, Decides: logged.GetDecides(), Rejected: t.GetRejection() != nil,
 			After: logged.GetAfter().GetIndex(),
 		}
-		if id := t.GetRequest(); part.Place > 0 {
+		if id := protocol.RequestOf(t); part.Place > 0 {
 			part.Session = id.GetClient()
 			part.Number = id.GetSequence()
 			part.LowWater = id.GetLowWater()

@@ -7,16 +7,15 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // The log has up to two turns for an actor's part in an attempt of a transaction: the prepared turn and its decision. A
 // history shows the decision with apitypes.LoggedTurn.Preparation, or the prepared turn while it has none.
 
-// LostConflict reports whether a turn only ends an attempt of a transaction that has lost a conflict. Histories omit it.
-func LostConflict(t *messages.Turn) bool {
-	return t.GetRejection().GetAbort() == messages.Abort_ABORT_CONFLICT
-}
+// LostConflict reports whether a turn only ends an attempt of a transaction that runs again, as after a conflict. Histories omit it.
+func LostConflict(t *messages.Turn) bool { return protocol.RunsAgain(t.GetRejection()) }
 
 // transactionOf describes the transaction of a turn; nil if it has none. prepared may be nil.
 func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.TransactionView {
@@ -28,12 +27,14 @@ func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.
 	v := &apitypes.TransactionView{}
 	earlier := uint64(len(cause.GetLocked()))
 	later := prepared.GetSends()
-	switch {
-	case local != nil:
-		v.ID = transactionID(&messages.RequestID{Sequence: local.GetTransaction()}, 0)
+	if local != nil {
 		later = local.GetSends()
+	}
+	switch {
+	case isLocal(t):
+		v.ID = transactionID(&messages.RequestID{Sequence: local.GetTransaction()}, 0)
 	case cause != nil:
-		v.ID = transactionID(t.GetRequest(), earlier-1)
+		v.ID = transactionID(protocol.RequestOf(t), earlier-1)
 	case prepared != nil:
 		v.ID = transactionID(prepared.GetRequest(), 0)
 	}
@@ -44,7 +45,31 @@ func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.
 	for _, send := range later {
 		v.Actors = append(v.Actors, apitypes.ActorText(send))
 	}
+	if protocol.Forwards(t.GetKind(), t.GetKey(), later) {
+		v.ForwardedTo = apitypes.ActorText(protocol.ForwardIn(later))
+	}
 	return v
+}
+
+// isLocal reports whether a turn belongs to a transaction whose turns are all in one entry.
+func isLocal(t *messages.Turn) bool {
+	return t.GetLocal() != nil && (t.GetCause().GetAtomic() == nil || protocol.RequestOf(t) == nil)
+}
+
+// hasOwnReply reports whether the log has the reply of a turn that has succeeded. It has a forwarded reply only where that is
+// needed, and then in place of the replies of the actors in between.
+func hasOwnReply(t *messages.Turn, prepared *messages.PreparedTurn) bool {
+	later, cause := prepared.GetSends(), t.GetCause().GetAtomic()
+	if t.GetLocal() != nil {
+		later = t.GetLocal().GetSends()
+	}
+	switch {
+	case protocol.ForwardIn(later) == nil || cause.GetReplyTo() != "":
+		return true
+	case protocol.Forwards(t.GetKind(), t.GetKey(), later):
+		return !t.GetReplyLost() && (cause == nil || t.GetRequest() != nil)
+	}
+	return t.GetReplyOrigin() == 0 && !t.GetReplyLost()
 }
 
 // transactionID abbreviates the number of a transaction's first atomic send. send has the given place among the sends.

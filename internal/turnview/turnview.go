@@ -98,7 +98,7 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 		v.Result = "rejected"
 		v.Message = t.GetRejection().GetMessage()
 	default:
-		if reply := k.Replies[t.GetMethod()]; reply != nil {
+		if reply := k.Replies[t.GetMethod()]; reply != nil && hasOwnReply(t.Turn, t.Preparation) {
 			v.Reply = apitypes.ContentOf("", reply.New().Interface(), replyOf(t.Turn)).JSON
 		}
 	}
@@ -114,7 +114,11 @@ func replyOf(t *messages.Turn) []byte {
 	sends := t.GetSends()
 	cause := t.GetCause()
 	replyTo := cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo())
-	if reply := protocol.ReplyOf(t); len(reply) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
+	reply := protocol.ReplyOf(t)
+	if replyTo != "" {
+		reply = nil // it may be a forwarded one that only passes
+	}
+	if len(reply) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
 		return reply
 	}
 	if last := sends[len(sends)-1]; last.GetMethod() == cmp.Or(replyTo, stepEnded) {

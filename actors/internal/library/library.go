@@ -121,6 +121,8 @@ type Request struct {
 	SendNumber uint64
 	// HasTasks is set for a watch of an actor that has open tasks, and may have no data.
 	HasTasks bool
+	// Overtakes is messages.Send.overtakes. The turn then ends with an error instead of a rejection.
+	Overtakes bool
 	// CountsAsFailed is set by [Warnings.CountAsFailed].
 	CountsAsFailed bool
 }
@@ -161,6 +163,7 @@ type Declared struct {
 	// Grace is the period of the option Presence. The other fields are the options of their names.
 	Grace                          time.Duration
 	MaxReply, MaxValue, MaxEffects int
+	Around                         bool
 }
 
 // Removal keeps other actors from waiting for an actor that is gone, or from keeping its data.

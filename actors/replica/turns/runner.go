@@ -239,6 +239,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 	in.Failure = cmp.Or(t.Failure, t.Delivery.GetRejection())
 	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil || t.Atomic != nil}
 	r.host.Request.HasTasks = t.HasTasks
+	r.host.Request.Overtakes = t.Atomic.GetOvertakes()
 	r.host.Request.SendNumber = t.Delivery.GetSequence()
 	if e := t.Earlier; e != nil {
 		in.Answers, in.Seed = e.Answers, e.Seed

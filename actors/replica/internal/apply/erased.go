@@ -3,8 +3,6 @@ package apply
 import (
 	"maps"
 
-	"github.com/cespare/xxhash/v2"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -18,25 +16,19 @@ const (
 	noActor = 1
 )
 
-// ActorTag is too short to identify a key. If two actors of a partition have the same one, erasing
-// either also erases the other's stored replies. It is stored, and must never change.
-func ActorTag(kind, key string) uint32 {
-	return max(uint32((xxhash.Sum64String(kind)*31+xxhash.Sum64String(key))>>32), noActor+1)
-}
-
 // answerTag returns the tag of a turn's answer. A repeated erasure must succeed like the first one.
 func answerTag(t *messages.Turn) uint32 {
 	if t.GetFenced() || (t.Erasure != nil && len(t.GetReply()) == 0) {
 		return noActor
 	}
-	return ActorTag(t.GetKind(), t.GetKey())
+	return protocol.ActorTag(t.GetKind(), t.GetKey())
 }
 
 // Erased is a set of erased actors, each with the log index of its newest erasure. The zero value is empty.
 type Erased struct {
 	byID  map[actors.ActorID]uint64
 	byTag map[uint32]uint64
-	// byOrigin has the tags of actors whose rejections are erased from the answers of other actors.
+	// byOrigin has the tags of actors whose rejections and forwarded replies are erased from the answers of other actors.
 	byOrigin map[uint32]uint64
 	// allRejections is the newest entry that erases every stored rejection, or 0.
 	allRejections uint64
@@ -48,7 +40,7 @@ func (e *Erased) Add(id actors.ActorID, index uint64) {
 		e.byID = map[actors.ActorID]uint64{}
 	}
 	e.byID[id] = index
-	e.addTag(ActorTag(id.Kind, id.Key), index)
+	e.addTag(protocol.ActorTag(id.Kind, id.Key), index)
 }
 
 func (e *Erased) addTag(tag uint32, index uint64) {
@@ -60,7 +52,7 @@ func (e *Erased) addTag(tag uint32, index uint64) {
 
 // The methods of sends from an erased actor to partitions whose stored answers may have its data.
 const (
-	// EraseRejectionsMethod erases the rejections that name the sender as their origin.
+	// EraseRejectionsMethod erases the rejections and forwarded replies that name the sender as their origin.
 	EraseRejectionsMethod = "EraseRejections"
 	// EraseAllRejectionsMethod erases all rejections, because those from before level 5 have no origin.
 	EraseAllRejectionsMethod = "EraseAllRejections"
@@ -85,7 +77,7 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 		return
 	}
 	d := t.GetCause().GetDelivery()
-	sender := ActorTag(d.GetFromKind(), d.GetFromKey())
+	sender := protocol.ActorTag(d.GetFromKind(), d.GetFromKey())
 	switch t.GetMethod() {
 	case EraseAllRejectionsMethod:
 		e.allRejections = index
@@ -99,9 +91,9 @@ func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
 	}
 }
 
-// upTo returns the newest entry that erases an answer with a tag and a rejection; 0 if there is none.
-func (e *Erased) upTo(actor uint32, why *messages.Rejection) uint64 {
-	index := max(e.byTag[actor], e.byOrigin[why.GetOrigin()])
+// upTo returns the newest entry that erases an answer with these tags and a rejection; 0 if there is none.
+func (e *Erased) upTo(actor, origin uint32, why *messages.Rejection) uint64 {
+	index := max(e.byTag[actor], e.byOrigin[origin], e.byOrigin[why.GetOrigin()])
 	// A rejection without a message has no data to erase.
 	if why.GetMessage() != "" {
 		return max(index, e.allRejections)
@@ -125,7 +117,7 @@ func (e *Erased) Forget(index uint64) {
 // Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
 	// An uncommitted answer, or one of a later entry, follows the erasure. Fences and erased answers have no data left.
-	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.upTo(a.Actor, a.Rejection) {
+	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.upTo(a.Actor, a.Origin, a.Rejection) {
 		return a
 	}
 	left := &Answer{Sequence: a.Sequence, Index: a.Index, Method: a.Method, Actor: noActor, Erased: true, Dropped: true}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,8 +75,8 @@ func TestErasureRemovesOnlyTheEarlierDataOfItsActor(t *testing.T) {
 }
 
 func TestSendsOfAnErasureEraseAnswersElsewhere(t *testing.T) {
-	own := ActorTag("k", "alice")
-	other := ActorTag("k", "bob")
+	own := protocol.ActorTag("k", "alice")
+	other := protocol.ActorTag("k", "bob")
 	answers := map[string]*Answer{
 		"own": {Actor: own}, "untagged": {}, "other": {Actor: other}, "uncommitted": {Batch: 1}, "fence": {Fenced: true},
 		"erased":   {Erased: true},

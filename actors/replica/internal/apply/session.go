@@ -57,8 +57,8 @@ type Answer struct {
 	Fenced bool
 	// Erased is set if an erasure has removed the reply and the digests.
 	Erased bool
-	// Actor is the tag by which an erasure finds the answer.
-	Actor uint32
+	// Actor is the tag by which an erasure finds the answer. Origin is that of the actor whose reply was forwarded, or 0.
+	Actor, Origin uint32
 	// Method is the command that used an idempotency key, which any caller can guess.
 	Method string
 	// Batch is the number of the master's batch that holds the answer; 0 once the batch is committed.
@@ -72,6 +72,7 @@ func (a *Answer) fill(m *messages.Answer) *messages.Answer {
 	*m = messages.Answer{
 		Sequence: a.Sequence, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
 		ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased, ReplyApart: a.Apart,
+		Origin: a.Origin,
 	}
 	return m
 }
@@ -101,7 +102,7 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 		known := &Answer{
 			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(), Rejection: a.GetRejection(),
 			Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
-			Method: a.GetMethod(), Actor: a.GetActor(), Erased: a.GetErased(), Apart: a.GetReplyApart(),
+			Method: a.GetMethod(), Actor: a.GetActor(), Erased: a.GetErased(), Apart: a.GetReplyApart(), Origin: a.GetOrigin(),
 		}
 		s.Answers.Add(a.GetSequence(), known)
 		s.replyBytes += known.bytes()
@@ -132,12 +133,13 @@ func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, r
 	*a = Answer{
 		Sequence: t.GetRequest().GetSequence(), Index: index, Reply: t.GetReply(),
 		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(), Actor: answerTag(t),
+		Origin: t.GetReplyOrigin(), Dropped: t.GetReplyLost(), Erased: t.GetReplyLost(),
 	}
 	if a.Sequence == 0 {
 		a.Method = t.GetMethod()
 	}
 	s.forget(a.Sequence)
-	if IsClusterSession(s.Client) {
+	if IsClusterSession(s.Client) && a.Origin == 0 {
 		a.Reply = nil // never requested
 	} else if t.GetReplyApart() {
 		a.Reply, a.Apart = nil, true

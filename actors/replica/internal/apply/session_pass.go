@@ -115,7 +115,7 @@ func (c *changes) passSession(key []byte, row *messages.SessionRow, sweep bool) 
 	if sweep && !IsClusterSession(client) && row.GetTouched() < sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime()) {
 		return append([]rows.Op{{Kind: rows.Delete, Key: bytes.Clone(key)}}, c.removedReplies(client, row, nil)...)
 	}
-	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
+	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetOrigin(), a.GetRejection()) > 0 }
 	if slices.ContainsFunc(row.GetAnswers(), isErased) {
 		if s := sessionOf(client, row); s.Erase(&c.erased) {
 			return append([]rows.Op{rows.PutMessage(bytes.Clone(key), s.row())}, c.removedReplies(client, row, s)...)

@@ -79,6 +79,8 @@ type activation struct {
 	readLocked bool
 	// prepares is the method that most recently prepared a turn.
 	prepares *actors.Method
+	// busyUntil is the tick up to which the actor keeps the last place in transactions; see route.go.
+	busyUntil uint64
 	// lockTime is the recent mean duration of the actor's prepared turns.
 	lockTime meanTime
 	// crowd is set while the actor's transactions pass a gate.

@@ -41,6 +41,7 @@ func (p *preparedTurn) nextCall() *messages.Call {
 	cause := &messages.AtomicSend{
 		FromKind: next.GetFromKind(), FromKey: next.GetFromKey(), ReplyTo: next.GetReplyTo(), CorrelationId: next.GetCorrelationId(),
 		Locked: append(slices.Clip(locked), nameOf(p.act.ID)), Rest: sends[1:], Began: p.row.GetBegan(), GiveUp: p.giveUp,
+		Forward: next.GetForward(), Overtakes: next.GetOvertakes(), InOrder: p.turn.inOrder,
 	}
 	return &messages.Call{
 		Kind: next.GetKind(), Key: next.GetKey(), Method: next.GetMethod(), Payload: next.GetPayload(),
@@ -83,7 +84,7 @@ func (a *atomicAttempt) Deliver() {
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
 		after := &messages.LogPosition{Partition: reply.GetPartition(), Index: reply.GetIndex()}
-		ts.decide(p, &decision{rejection: ts.withOrigin(p, reply.GetRejection()), after: after})
+		ts.decide(p, &decision{rejection: ts.withOrigin(p, reply.GetRejection()), after: after, answer: reply})
 	case messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_CONFLICT:
 		// Only after 'ringmaster recover': this group has lost the entry with the decision, and later ones.
 		next := p.row.GetSends()[0]
@@ -113,7 +114,7 @@ func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 	// it runs again, it learns the decision of the later actors. A refusal would ignore that decision.
 	if why != messages.Abort_ABORT_UNSPECIFIED && reply.GetCode() != messages.Code_CODE_UNAVAILABLE && p.giveUp == nil {
 		ts.env.Reached("a transaction gave up an atomic send")
-		p.giveUp = abortOf(why, reply.GetMessage())
+		p.giveUp = p.abortOfSend(why, reply.GetMessage())
 		ts.deliver(p)
 	}
 }
@@ -129,6 +130,14 @@ func abortFor(code messages.Code) messages.Abort {
 		return messages.Abort_ABORT_INVALID
 	}
 	return messages.Abort_ABORT_UNSPECIFIED
+}
+
+// abortOfSend returns the abort after an error of the turn's next send.
+func (p *preparedTurn) abortOfSend(why messages.Abort, reason string) *messages.Rejection {
+	if p.row.GetSends()[0].GetOvertakes() && why != messages.Abort_ABORT_BUSY {
+		return abortOf(messages.Abort_ABORT_OUT_OF_ORDER, "a command that ran early did not succeed")
+	}
+	return abortOf(why, reason)
 }
 
 // abortTextBytes limits the reason of an abort, which every actor of the transaction logs.

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/history"
@@ -202,7 +201,7 @@ func TestLogNamesTheAnswerThatAbortedATransaction(t *testing.T) {
 	f.replyToNext(&messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why, Partition: 2, Index: 9})
 	wantProtoText(t, f.unflushedTurns()[1], `kind: "counter" key: "a" method: "Move" decides: true
 		rejection {code: "aborted" message: "broken" abort: ABORT_FAILED origin: %d} after {partition: 2 index: 9}`,
-		apply.ActorTag("counter", "b"))
+		protocol.ActorTag("counter", "b"))
 }
 
 func TestTransactionsThatShareEntriesAllContinue(t *testing.T) {

@@ -148,6 +148,9 @@ func (d *dedup) replay(t *turn, client string, a *apply.Answer, byAlias bool) {
 	}
 	reply := d.replyOf(a)
 	reply.Replayed, reply.ByAlias = true, byAlias
+	if t.Atomic != nil {
+		reply.Origin = a.Origin
+	}
 	if a.Batch != 0 && !plantedDupUngated(d.env) {
 		d.env.Reached("a retry arrived before the first attempt was committed")
 		b := d.pipeline.batch(a.Batch)

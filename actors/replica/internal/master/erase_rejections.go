@@ -28,6 +28,8 @@ import (
 // The notes are fences in a session; see protocol.RejectionNotes. So they need no row of the actor, which may not exist.
 // They never expire: an idle partition, or a session in use, keeps a rejection for any length of time.
 //
+// Forwarded replies take the same steps, with coarser notes; see forwards.go.
+//
 // A rejection from before level 5 has neither a note nor an origin. If the cluster may have one, the first erasure of each partition
 // also sends apply.EraseAllRejectionsMethod to every partition. The first such send to arrive erases all stored rejections
 // there. Later ones change nothing, but keep their erasures pending until that has happened.
@@ -43,11 +45,11 @@ const clockSlack = int64(time.Second)
 
 // mayHaveData reports whether the message of a rejection may come from a handler.
 func mayHaveData(why *messages.Rejection) bool {
-	return why.GetMessage() != "" && why.GetAbort() != messages.Abort_ABORT_CONFLICT && why.GetAbort() != messages.Abort_ABORT_BUSY
+	return why.GetMessage() != "" && !protocol.RunsAgain(why) && why.GetAbort() != messages.Abort_ABORT_BUSY
 }
 
 func notesSession(id actors.ActorID) []byte {
-	return protocol.RejectionNotes(apply.ActorTag(id.Kind, id.Key))
+	return protocol.RejectionNotes(protocol.ActorTag(id.Kind, id.Key))
 }
 
 // tracesRejections reports whether steps 1 and 2 are on. They start with the finalization, which every node has seen before
@@ -94,7 +96,7 @@ func (ts *transactions) withOrigin(p *preparedTurn, why *messages.Rejection) *me
 	}
 	next := p.row.GetSends()[0]
 	why = proto.CloneOf(why)
-	why.Origin = apply.ActorTag(next.GetKind(), next.GetKey())
+	why.Origin = protocol.ActorTag(next.GetKind(), next.GetKey())
 	return why
 }
 
@@ -103,7 +105,9 @@ func (rc *recorder) sendsToEraseRejections(a *activation) (sends []*messages.Sen
 	if !rc.env.Writes(feature.ErasedRejections) {
 		return nil
 	}
-	for _, p := range rc.notedPartitions(a.pt, notesSession(a.ID)) {
+	noted := append(rc.notedPartitions(a.pt, notesSession(a.ID)), rc.partitionsWithReplies(a)...)
+	slices.Sort(noted)
+	for _, p := range slices.Compact(noted) {
 		sends = append(sends, sendToPartition(p, apply.EraseRejectionsMethod))
 	}
 	if table := rc.env.Table(); mayHaveOldRejections(table) && rc.addNote(a.pt, protocol.OldRejectionNotes(), sentToAll) {
@@ -133,6 +137,10 @@ func (rc *recorder) notedPartitions(pt *apply.Partition, client []byte) (partiti
 	if notes.unreadable == nil {
 		return slices.Sorted(maps.Keys(maps.Collect(notes.Answers.All)))
 	}
+	return rc.allPartitions()
+}
+
+func (rc *recorder) allPartitions() (partitions []uint64) {
 	for p := range uint64(rc.env.Table().GetPartitionCount()) {
 		partitions = append(partitions, p+1)
 	}
@@ -166,6 +174,7 @@ func (m *Master) eraseAnswers(t *turn) {
 	if e.GetMethod() == apply.EraseAllRejectionsMethod && !m.recorder.addNote(t.pt, protocol.OldRejectionNotes(), erasedAll) {
 		e.Method = "" // only takes the send
 	}
+	m.pipeline.open.erasesOrigins = true
 	m.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})
 	m.env.Wake()
 }

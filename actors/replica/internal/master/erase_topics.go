@@ -26,7 +26,7 @@ import (
 //
 // Leases have the keys of their holders, so their partitions are noted and purged in the same way.
 
-func topicNotes(kind string) []byte { return protocol.TopicNotes(apply.ActorTag(kind, "")) }
+func topicNotes(kind string) []byte { return protocol.TopicNotes(protocol.ActorTag(kind, "")) }
 
 // allTopics returns the actor of step 4.
 func allTopics(partition uint64) actors.ActorID {

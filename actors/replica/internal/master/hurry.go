@@ -20,13 +20,13 @@ func (ts *transactions) hurry(p *preparedTurn) {
 		return
 	}
 	p.hurried = true
-	if p.held || p.sentPatient { // otherwise no patient send is under way
+	if p.next != nil || p.sentPatient { // otherwise no patient send is under way
 		ts.hurried = append(ts.hurried, p)
 		ts.env.Wake()
 	}
 }
 
-// passHurry tells the next actors of the hurried turns. The master sees all waits among local transactions, so it
+// passHurry tells the next actors of the hurried turns. The master sees all waits among held turns, so it
 // hurries those only if they may be in a cycle.
 func (ts *transactions) passHurry() {
 	hurried := ts.hurried
@@ -39,7 +39,9 @@ func (ts *transactions) passHurry() {
 			if t := ts.sendInCycle(p); t != nil {
 				ts.endPatience(t)
 			}
-		default:
+		case p.next != nil:
+			ts.endPatience(p.next)
+		case p.sentPatient: // otherwise it was held, and its first attempt is still to come
 			next := p.row.GetSends()[0]
 			ts.env.Cfg.Submit(&messages.Call{
 				Question:  &messages.Question{Question: &messages.Question_Hurry{Hurry: &messages.Hurry{Send: p.row.GetRequest()}}},

@@ -142,11 +142,12 @@ func (l *ledger) counterOf(req *call.Request) *int {
 }
 
 func (l *ledger) newTurn(req *call.Request) *turn {
+	atomic := req.Call.GetCause().GetAtomic()
 	return &turn{
 		req: req, pt: l.partOf(req).Partition, deadline: deadlineOf(l.env, req),
-		transactionPart: transactionPart{patient: req.Call.GetCause().GetAtomic().GetPatient()},
+		transactionPart: transactionPart{patient: atomic.GetPatient(), inOrder: atomic.GetInOrder()},
 		Request: turns.Request{
-			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: req.Call.GetCause().GetAtomic(),
+			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: atomic,
 			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
 			Erase: req.Call.GetDelete() && req.Call.GetMethod() == protocol.EraseMethod,
 		},
@@ -209,7 +210,7 @@ func cloneReply(r *messages.Reply) *messages.Reply {
 	return &messages.Reply{
 		Code: r.GetCode(), Payload: r.GetPayload(), Rejection: r.GetRejection(), Message: r.GetMessage(),
 		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), NeedsProgram: r.GetNeedsProgram(), Replayed: true,
-		Hold: r.GetHold(),
+		Hold: r.GetHold(), Origin: r.GetOrigin(), ReplyDropped: r.GetReplyDropped(),
 	}
 }
 

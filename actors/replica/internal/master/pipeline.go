@@ -62,7 +62,7 @@ type pipeline struct {
 	partials int
 	// newest maps a partition's offset to the newest uncommitted batch with a turn of that partition, or to nil.
 	newest []*batch
-	// keepsOpen is set while the turns of a local transaction are recorded.
+	// keepsOpen is set while the turns of a segment are recorded.
 	keepsOpen bool
 	// untilRelease is the number of turns after which an entry names the release again.
 	untilRelease int
@@ -95,7 +95,9 @@ type batch struct {
 	otherEffects bool
 	// erases is set if a turn erases its actor.
 	erases bool
-	// prepared and decided are the turns of transactions that the batch prepares and decides.
+	// erasesOrigins is set if a turn erases the answers that have another actor's rejection or reply.
+	erasesOrigins bool
+	// prepared has the last turn of each segment that the batch prepares, and decided all turns that it decides.
 	prepared, decided []*preparedTurn
 	// outcomes counts the transactions whose first actors the batch answers.
 	outcomes struct{ committed, local, rejected uint64 }
@@ -137,7 +139,7 @@ func (p *pipeline) addTurn(e *messages.Turn) {
 
 // closeOpen queues the open batch, and opens the next one.
 func (p *pipeline) closeOpen() {
-	shared.Invariant(!p.keepsOpen, "an entry was closed within a local transaction")
+	shared.Invariant(!p.keepsOpen, "an entry was closed within a segment of a transaction")
 	p.queue = append(p.queue, p.open)
 	p.open = &batch{number: p.open.number + 1, entry: &messages.Entry{Term: p.term}}
 }

@@ -287,6 +287,16 @@ func (ts *transactions) plantedLocalTurnsApart() {
 	}
 }
 
+// plantedSegmentDecidedApart lets an entry end between the decisions of a segment, whose later turns store no answers.
+func (ts *transactions) plantedSegmentDecidedApart() {
+	if ts.env.Planted("segment-decided-apart") {
+		ts.pipeline.keepsOpen = false
+	}
+}
+
+// plantedOvertakingUnmarked lets a send reject ahead of earlier ones.
+func plantedOvertakingUnmarked(env *shared.Env) bool { return env.Planted("overtaking-unmarked") }
+
 // plantedLocalRejectionIgnored commits the earlier turns of a local transaction that its last actor has rejected.
 func (ts *transactions) plantedLocalRejectionIgnored(d *decision) {
 	if ts.env.Planted("local-rejection-ignored") {

@@ -14,7 +14,7 @@ import (
 
 // A prepared turn's row has all that any master needs to record its decision, so no handler runs again.
 
-// preparedRow returns the row of a turn with atomic sends, without its numbers.
+// preparedRow returns the row of a turn with atomic sends, without those sends and their numbers.
 func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.PreparedTurn {
 	c := t.req.Call
 	e := &messages.Turn{
@@ -31,7 +31,7 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 	if in := t.Atomic; in != nil {
 		e.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{
 			FromKind: in.GetFromKind(), FromKey: in.GetFromKey(), Locked: in.GetLocked(),
-			ReplyTo: in.GetReplyTo(), CorrelationId: in.GetCorrelationId(),
+			ReplyTo: in.GetReplyTo(), CorrelationId: in.GetCorrelationId(), Forward: in.GetForward(),
 		}}}
 	}
 	if done.Deleted {
@@ -42,7 +42,7 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 	if done.Erased {
 		e.Erasure = &messages.Erasure{}
 	}
-	row := &messages.PreparedTurn{Turn: e, Sends: done.Atomic}
+	row := &messages.PreparedTurn{Turn: e}
 	for _, task := range done.Canceled {
 		row.CanceledTasks = append(row.CanceledTasks, &messages.TaskLabel{Name: task.Name, Label: task.Label})
 	}
@@ -55,12 +55,21 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 // preparedBytes estimates what a prepared turn adds to its entry.
 func preparedBytes(row *messages.PreparedTurn) int {
 	e := row.GetTurn()
-	if apply.HasOtherEffects(e) || len(row.GetSends()) > 1 || row.Trace != nil || row.CanceledTasks != nil {
-		return proto.Size(row) // which is too slow for the simplest transactions
+	if row.Trace != nil || row.CanceledTasks != nil || (e.Cause != nil && e.GetCause().GetAtomic() == nil) {
+		return proto.Size(row) // which is too slow for the usual transactions
 	}
-	s := row.GetSends()[0]
-	return 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + len(e.GetAsked()) + turnOverhead +
-		len(s.GetKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead + len(e.GetSample())
+	n := 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + len(e.GetAsked()) + len(e.GetSample())
+	for _, w := range e.GetBuckets() {
+		n += len(w.GetBucket()) + len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
+	}
+	return n + turnOverhead + otherEffectsBytes(e) + atomicCauseBytes(e.GetCause().GetAtomic()) + atomicSendsBytes(row.GetSends())
+}
+
+func atomicSendsBytes(sends []*messages.Send) (n int) {
+	for _, s := range sends {
+		n += len(s.GetKey()) + len(s.GetFromKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead
+	}
+	return n
 }
 
 // effectsOf returns the effects of a prepared turn. The recorder changes sends, timers and tasks, so they are copies.

@@ -53,7 +53,8 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 func ordinary(t *messages.Turn) bool {
 	// appendTurn has no code for these fields, nor for a state that is empty, deleted or a delta.
 	if (t.State != nil && len(t.State.GetWhole()) == 0) || t.Rejection != nil || t.Fenced ||
-		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil || t.Local != nil {
+		t.Erasure != nil || t.Feed != nil || t.Prepared != nil || t.Decides || t.After != nil || t.Local != nil ||
+		t.Unanswered != nil || t.ReplyOrigin != 0 || t.ReplyLost {
 		return false
 	}
 	return len(t.Buckets)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&
@@ -65,7 +66,7 @@ func ordinary(t *messages.Turn) bool {
 
 // rareSend reports whether a send has a field that appendSend lacks, or invalid text.
 func rareSend(s *messages.Send) bool {
-	return s.IfRejected != nil || s.Trace != nil || s.Rejection != nil || s.FromKind != "" || s.FromKey != "" ||
+	return s.IfRejected != nil || s.Trace != nil || s.Rejection != nil || s.FromKind != "" || s.FromKey != "" || s.Forward || s.Overtakes ||
 		!utf8.ValidString(s.Kind) || !utf8.ValidString(s.Key) || !utf8.ValidString(s.Method) ||
 		!utf8.ValidString(s.ReplyTo) || !utf8.ValidString(s.CorrelationId)
 }

@@ -57,6 +57,9 @@ const (
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
 	rc.pipeline.makeWay(a.ID)
 	a.readLocks = nil // only an expiry gets here in spite of them
+	if t.Atomic.GetForward() {
+		rc.startForwarded(t, reply)
+	}
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
 		Reply: done.Reply, Rejection: done.Rejection, Asked: t.asked(), Sample: done.Sample,
@@ -183,6 +186,10 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if cause := t.req.Call.GetCause(); cause != nil {
 		size += rc.recordCause(e, cause)
 	}
+	if reply.Origin != 0 || reply.ReplyDropped || t.replyLost {
+		size += recordForwarded(t, e, reply)
+	}
+	e.Unanswered = t.unanswered
 	if t.local != nil {
 		e.Local = t.local
 		size += localBytes(t.local)
@@ -218,7 +225,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		e.Content = t.storedContent()
 		s := t.session
 		t.leaveSession()
-		if rc.sessions.storesApart(s, len(e.GetReply())) {
+		if rc.sessions.storesApart(s, e) {
 			size += markLargeReply(e, done)
 		}
 		rc.sessions.addUncommitted(s, e, b)
@@ -261,7 +268,7 @@ func (rc *recorder) appendUnanswered(t *turn, e *messages.Turn, size int) {
 }
 
 func (rc *recorder) closeIfFull() {
-	// The turns of a local transaction are atomic only because they share one entry.
+	// The turns of a segment are atomic only because they share one entry.
 	if rc.pipeline.open.bytes > rc.env.Cfg.Limits.EntryBytes && !rc.pipeline.keepsOpen {
 		rc.env.Reached("an entry was full")
 		rc.pipeline.closeOpen()
@@ -317,9 +324,19 @@ func recordAtomicCause(e *messages.Turn, a *messages.AtomicSend) int {
 		})
 		e.Reply = nil
 	}
-	logged := &messages.AtomicSend{FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked(), ReplyTo: a.GetReplyTo()}
+	logged := &messages.AtomicSend{
+		FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked(), ReplyTo: a.GetReplyTo(), Forward: a.GetForward(),
+	}
 	e.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: logged}}
 	e.After = a.GetAfter()
+	return atomicCauseBytes(a)
+}
+
+// atomicCauseBytes estimates what a cause adds to its entry. a may be nil.
+func atomicCauseBytes(a *messages.AtomicSend) int {
+	if a == nil {
+		return 0
+	}
 	size := len(a.GetFromKey()) + len(a.GetReplyTo()) + deliveryOverhead
 	for _, name := range a.GetLocked() {
 		size += len(name.GetKind()) + len(name.GetKey()) + causeOverhead

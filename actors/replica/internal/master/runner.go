@@ -467,7 +467,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		rn.transactions.prepare(a, t, &done.Effects)
 	case t.sender != nil:
 		t.took = done.Took
-		rn.transactions.recordLocal(a, t, &done.Effects, reply)
+		rn.transactions.recordLastSegment(a, t, &done.Effects, reply)
 	default:
 		// The method no longer predicts a lock. A rejection shows nothing, because it discards any atomic sends.
 		if a.prepares == t.Method && done.Effects.Rejection == nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,7 +35,8 @@ type session struct {
 	// seen is set once this master has admitted a numbered request of the session. reused is set by each use but the
 	// first, and spares the session one eviction.
 	seen, reused bool
-	// replacesReply is set if the session's expired row has a reply apart, which replicas find only by reading that row.
+	// replacesReply is set if the session's row may have an expired or confirmed reply apart, which replicas find only by reading
+	// that row.
 	replacesReply bool
 	// weight is the session's part of sessions.bytes.
 	weight int
@@ -86,6 +88,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 		s.Session = *apply.NewSession(string(client))
 	} else {
 		s.Session = *stored
+		s.replacesReply = protocol.IsAtomicSession(stored.Client) && stored.HasReplyApart()
 	}
 	ss.byID[sessionID{offset, s.Client}] = s
 	ss.fresh = append(ss.fresh, s)
@@ -97,6 +100,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 func (ss *sessions) add(s *session, t *messages.Turn, index *uint64) *apply.Answer {
 	a := s.Add(t, ss.clock.SessionTime(), *index, apply.InlineReplyMax(&ss.env.Cfg.Limits))
 	s.changed = index
+	s.replacesReply = s.replacesReply || (a.Apart && protocol.IsAtomicSession(s.Client))
 	ss.weigh(s)
 	return a
 }
@@ -108,9 +112,14 @@ func (ss *sessions) addUncommitted(s *session, t *messages.Turn, b *batch) {
 	b.answers = append(b.answers, a)
 }
 
-// storesApart returns messages.Turn.reply_apart for a reply of some bytes.
-func (ss *sessions) storesApart(s *session, bytes int) bool {
-	if bytes == 0 || s.HasRoomFor(bytes) || apply.IsClusterSession(s.Client) {
+// storesApart returns messages.Turn.reply_apart.
+func (ss *sessions) storesApart(s *session, t *messages.Turn) bool {
+	bytes := len(t.GetReply())
+	if apply.IsClusterSession(s.Client) {
+		// The limit for stored replies does not apply, because a forwarded one has not reached its caller yet.
+		return t.GetReplyOrigin() != 0 && (!s.HasRoomFor(bytes) || bytes > apply.InlineReplyMax(&ss.env.Cfg.Limits))
+	}
+	if bytes == 0 || s.HasRoomFor(bytes) {
 		return false
 	}
 	limit := ss.env.Cfg.Limits.StoredReplyBytes

@@ -23,7 +23,7 @@ func (ts *transactions) findStalledPartitions() {
 	ts.stalledAt = map[uint64]bool{}
 	for _, p := range ts.open {
 		if p.stalled(ts.env) {
-			ts.stalledAt[ts.partitionOf(p.row.GetSends()[0])] = true
+			ts.stalledAt[ts.partitionOf(p.lastOfSegment().row.GetSends()[0])] = true
 		}
 	}
 }

@@ -32,7 +32,7 @@ import (
 // duplicate may still be on its way. So the receiver logs each refusal as the send's answer, with a
 // messages.Abort; see atomic_sends.go for the exception.
 //
-// Actors of one group need none of these entries; see local_transactions.go.
+// Consecutive actors of one group take these steps together, and route.go makes them consecutive; see segments.go.
 type transactions struct {
 	env      *shared.Env
 	state    *apply.State
@@ -43,13 +43,13 @@ type transactions struct {
 	active   *activations
 	recorder *recorder
 	runner   *runner
-	// admit takes the atomic send of a local transaction.
+	// admit takes an atomic send within a segment.
 	admit func(*turn)
 
 	numbers atomicNumbers
 	// open lists the undecided turns, oldest first, and those that were decided since the last tick.
 	open []*preparedTurn
-	// ready are the turns whose decisions are known, but not recorded yet.
+	// ready are the last turns of the segments that wait to be recorded: with their decisions, or else as prepared.
 	ready []*preparedTurn
 	// hurried are the turns whose next actors may have to learn of it; see hurry.go.
 	hurried []*preparedTurn
@@ -65,20 +65,25 @@ type transactions struct {
 type transactionPart struct {
 	// began is when the transaction began, or 0.
 	began int64
-	// decision and local are set while the turn is recorded.
-	decision *decision
-	local    *messages.LocalPart
-	// sender is the previous actor's turn in a local transaction.
-	sender *preparedTurn
+	// decision, local and replyLost are set while the turn is recorded. replyLost concerns the reply that its sender has asked for.
+	decision  *decision
+	local     *messages.LocalPart
+	replyLost bool
+	// sender is the previous actor's turn, if that is in the same segment. unanswered is then messages.Turn.unanswered.
+	sender     *preparedTurn
+	unanswered *messages.RequestID
+	// prepared is set once the turn has locked its actor.
+	prepared *preparedTurn
 	// visit is set once the turn was sent to a gate.
 	visit *visit
 	// askedBefore is messages.Turn.asked of a turn that an earlier master has prepared.
 	askedBefore string
 	// conflicts counts the attempts that have lost a conflict.
 	conflicts uint32
-	// logged is set once the log may have the turn, so only its decision shows that it did not run. needsLog is set once
-	// its transaction has turned out not to be local.
-	logged, needsLog bool
+	// logged is set once the log may have the turn, so only its decision shows that it did not run.
+	logged bool
+	// inOrder is set if no send of the transaction may overtake another.
+	inOrder bool
 	// patient is set while an atomic send may wait for an older lock.
 	patient bool
 }
@@ -93,11 +98,11 @@ type preparedTurn struct {
 	// since is the tick from which this master has had the turn, and lockedAt the steady time.
 	since    uint64
 	lockedAt int64
-	// held is set if the turn is only in memory, because its transaction is local. next is then the next actor's turn,
-	// and heldBytes the size of the transaction so far.
-	held      bool
-	next      *turn
-	heldBytes int
+	// held is set while the turn is only in memory. next is the next actor's turn, if that is in the same segment.
+	held bool
+	next *turn
+	// bytes is the size of the row, and segmentBytes that of the segment up to this turn.
+	bytes, segmentBytes int
 	// weight is its part of transactions.usage.
 	weight int
 	atomicSend
@@ -113,6 +118,8 @@ type decision struct {
 	rejection *messages.Rejection
 	// after is the entry with the next actor's answer; nil if there is none.
 	after *messages.LogPosition
+	// answer is the next actor's, which may have a forwarded reply. It may be nil.
+	answer *messages.Reply
 }
 
 // undecided reports whether the turn still locks its actor.
@@ -120,6 +127,7 @@ func (p *preparedTurn) undecided() bool { return p.act.prepared == p }
 
 func (ts *transactions) lock(a *activation, t *turn, row *messages.PreparedTurn) *preparedTurn {
 	a.prepared = &preparedTurn{act: a, turn: t, row: row, since: ts.env.Tick, lockedAt: ts.env.Cfg.Steady(), numbers: &reservation{}}
+	t.prepared = a.prepared
 	ts.open = append(ts.open, a.prepared)
 	return a.prepared
 }
@@ -128,6 +136,7 @@ func (ts *transactions) lock(a *activation, t *turn, row *messages.PreparedTurn)
 func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	ts.env.At("replica.prepare")
 	p := ts.lock(a, t, preparedRow(a, t, done))
+	p.row.Sends = ts.route(t, done.Atomic)
 	p.broadcasts = done.Broadcasts
 	if t.Atomic != nil {
 		t.began = t.Atomic.GetBegan()
@@ -135,31 +144,11 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 		t.began, _ = ts.env.Cfg.ClusterTime()
 	}
 	p.row.Began, a.prepares = t.began, t.Method
-	size := preparedBytes(p.row)
-	ts.weigh(p, size)
-	if !ts.hold(p, size) {
-		ts.logPrepared(p, size)
+	p.bytes = preparedBytes(p.row)
+	ts.weigh(p, p.bytes)
+	if !ts.hold(p) {
+		ts.logSegment(p)
 	}
-}
-
-// logPrepared numbers the next send of a prepared turn, and adds the turn to the open entry.
-func (ts *transactions) logPrepared(p *preparedTurn, size int) {
-	a, t := p.act, p.turn
-	if t.Atomic != nil {
-		// The first actor has reserved a number for each send of the chain.
-		id := t.req.Call.GetRequest()
-		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
-		p.hurried = !t.patient // whoever waits at an earlier actor waits for this one too
-	} else {
-		p.row.Request = ts.numbers.reserve(p.numbers)
-	}
-	t.logged = true
-	ts.pipeline.makeWay(a.ID)
-	b := ts.pipeline.open
-	b.prepared = append(b.prepared, p)
-	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
-	ts.recorder.appendUnanswered(t, e, size)
-	ts.plantedAtomicSendUngated(p, b)
 }
 
 // committed continues the transactions of an entry that was just committed.
@@ -178,7 +167,7 @@ func (ts *transactions) committed(b *batch) {
 	}
 }
 
-// decide takes the decision of a prepared turn.
+// decide takes the decision of a prepared turn. Without one, the turn's segment is to be logged.
 func (ts *transactions) decide(p *preparedTurn, d *decision) {
 	p.decision = d
 	ts.ready = append(ts.ready, p)
@@ -199,38 +188,33 @@ func (ts *transactions) advance() {
 	ready := ts.ready
 	ts.ready = nil // recording a decision can cause others
 	for _, p := range ready {
-		if p.held {
-			ts.abortLocal(p) // recordLocal takes all other outcomes
-		} else if !ts.record(p) {
+		switch {
+		case p.decision == nil:
+			ts.logSegment(p)
+		case p.held:
+			ts.discardSegment(p) // recordLastSegment takes all other outcomes
+		case ts.loadSegment(p):
+			ts.decideSegment(p)
+		default:
 			ts.ready = append(ts.ready, p)
 		}
 	}
 }
 
-// record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
-func (ts *transactions) record(p *preparedTurn) bool {
-	a, t, why := p.act, p.turn, p.decision.rejection
-	aborted := why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED
-	// Even a rejection changes timers: it restarts the expiry, and advances the timer that fired.
-	changes := why == nil || (!aborted && (shared.Expires(a.Behavior) || t.Fired != nil))
-	if changes && !a.warm && !ts.runner.loadFor(p) {
-		return false
-	}
-	ts.env.At("replica.decide")
-	ts.pipeline.makeWay(a.ID)
-	ts.pipeline.open.decided = append(ts.pipeline.open.decided, p)
+// record adds a decision to the open entry, and unlocks the actor. It returns the decision of the previous actor, or nil if
+// the transaction has ended without an answer.
+func (ts *transactions) record(p *preparedTurn, d *decision) *decision {
+	a, t, why := p.act, p.turn, d.rejection
+	p.decision = d
 	ts.unlock(p)
-	if aborted && t.Atomic == nil {
+	if why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED && t.Atomic == nil {
 		// Without an answer in the log, the request may run again.
 		ts.recorder.appendUnanswered(t, &messages.Turn{
-			Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
+			Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: d.after,
 		}, len(why.GetMessage()))
-		ts.abort(p)
-	} else {
-		ts.recordAnswer(p)
+		return nil
 	}
-	ts.startNext(p)
-	return true
+	return &decision{rejection: why, answer: ts.recordAnswer(p)}
 }
 
 // unlock ends the lock of a turn that has its decision.
@@ -253,8 +237,8 @@ func (ts *transactions) startNext(p *preparedTurn) {
 	ts.runner.startOrIdle(p.act)
 }
 
-// recordAnswer records the effects or the rejection of an unlocked turn.
-func (ts *transactions) recordAnswer(p *preparedTurn) {
+// recordAnswer records the effects or the rejection of an unlocked turn, and returns its answer.
+func (ts *transactions) recordAnswer(p *preparedTurn) *messages.Reply {
 	a, t, why := p.act, p.turn, p.decision.rejection
 	switch counts := &ts.pipeline.open.outcomes; {
 	case t.Atomic != nil: // only the first actor counts the transaction
@@ -269,14 +253,18 @@ func (ts *transactions) recordAnswer(p *preparedTurn) {
 	ts.env.ReachedIf(t.Fired != nil, "a timer started a transaction")
 	ts.env.ReachedIf(t.Task != nil, "a task's result started a transaction")
 	t.decision = p.decision
-	if why == nil {
-		done := effectsOf(p.row)
-		done.Broadcasts = p.broadcasts
-		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
-	} else {
-		ts.recorder.record(a, t, ts.rejected(p), &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
+	defer func() { t.decision = nil }()
+	if why != nil {
+		reply := &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}
+		ts.recorder.record(a, t, ts.rejected(p), reply)
+		return reply
 	}
-	t.decision = nil
+	done := effectsOf(p.row)
+	done.Broadcasts = p.broadcasts
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply}
+	p.takeForwarded(done, reply)
+	ts.recorder.record(a, t, done, reply)
+	return reply
 }
 
 // rejected returns the effects of a discarded turn. An abort is an error, so it does not count as a command.
@@ -302,9 +290,15 @@ func (ts *transactions) rejected(p *preparedTurn) *actors.Effects {
 // abort ends an attempt at the transaction's first actor. After a conflict, the request runs again.
 func (ts *transactions) abort(p *preparedTurn) {
 	a, t, why := p.act, p.turn, p.decision.rejection
-	// A loaded turn has no payload, so its caller must repeat it.
-	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
+	switch {
+	case p.loaded: // it has no payload, so its caller must repeat it
+	case why.GetAbort() == messages.Abort_ABORT_CONFLICT:
 		ts.restart(p)
+		return
+	case why.GetAbort() == messages.Abort_ABORT_OUT_OF_ORDER:
+		ts.env.Reached("a transaction started again in the order of its sends")
+		t.inOrder = true
+		a.requeue([]*turn{t})
 		return
 	}
 	reply := abortReply(t, why)
@@ -385,7 +379,7 @@ func (ts *transactions) load() error {
 	ts.numbers.resume(ts.open)
 	for _, p := range ts.open {
 		if p.row.GetCommitted() { // a restore has taken the decision
-			ts.decide(p, &decision{})
+			ts.decide(p, &decision{answer: restoredAnswer(p.row)})
 		} else {
 			ts.deliver(p)
 		}
@@ -491,9 +485,10 @@ func (p *preparedTurn) lockedForLong(env *shared.Env) bool {
 }
 
 func (p *preparedTurn) describe(env *shared.Env) *messages.LockedActor {
-	next := p.row.GetSends()[0]
+	last := p.lastOfSegment()
+	next := last.row.GetSends()[0]
 	return &messages.LockedActor{
-		Actor: nameOf(p.act.ID), Method: p.turn.Name(), Since: p.row.GetBegan(), Reason: p.reason,
+		Actor: nameOf(p.act.ID), Method: p.turn.Name(), Since: p.row.GetBegan(), Reason: last.reason,
 		WaitsFor:  &messages.ActorName{Kind: next.GetKind(), Key: next.GetKey()},
 		Partition: env.Cfg.PartitionOf(next.GetKind(), next.GetKey()),
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -29,12 +28,12 @@ func SenderTag(id actors.ActorID) uint32 {
 	case actors.ReservedKind(id.Kind):
 		return builtInTag
 	case protocol.IsMapWorker(id.Key):
-		return apply.ActorTag(id.Kind, "")
+		return protocol.ActorTag(id.Kind, "")
 	}
-	return apply.ActorTag(id.Kind, id.Key)
+	return protocol.ActorTag(id.Kind, id.Key)
 }
 
-// builtInTag is below every apply.ActorTag. anySender matches all sends.
+// builtInTag is below every protocol.ActorTag. anySender matches all sends.
 const builtInTag, anySender = 1, 0
 
 // checkErasures prepares the reports that end the waits of erasures.

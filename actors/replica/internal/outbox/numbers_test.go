@@ -138,7 +138,7 @@ func TestReplayTakesAllOfAnEntryThatConcernsIt(t *testing.T) {
 
 // Tags are stored, so they must not change.
 func TestTagOfASenderIsThatOfItsActor(t *testing.T) {
-	want := apply.ActorTag("toy", "a")
+	want := protocol.ActorTag("toy", "a")
 	if got := SenderTag(actorOf("a")); got != want {
 		t.Errorf("got %d, want %d", got, want)
 	}

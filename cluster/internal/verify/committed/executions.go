@@ -101,7 +101,8 @@ func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 	return func(yield func(*execution) bool) {
 		for _, x := range slices.Backward(l.executed(r.Actor, r.Method, 0, r.At)) {
 			in := x.input
-			if bytes.Equal(x.after, after) && bytes.Equal(x.reply, t.GetReply()) && x.rejection == t.GetRejection().GetCode() &&
+			if bytes.Equal(x.after, after) && (r.hidesReply() || bytes.Equal(x.reply, t.GetReply())) &&
+				x.rejection == t.GetRejection().GetCode() &&
 				(!r.known || bytes.Equal(in.Payload, r.payload)) && in.From == from && r.correlatesWith(in) &&
 				(t.GetCaller() == "" || in.Caller == t.GetCaller()) &&
 				in.Fired.GetName() == fired.GetName() && in.Fired.GetDue() == fired.GetDue() && r.aboutTask(in) && !yield(x) {

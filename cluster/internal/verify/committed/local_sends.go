@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A group's entry arrives as one part for each partition, so the receiver of a local send may arrive before its sender. The
-// receiver's part then waits. Its rest gets a later moment, so that no moment shows a send as received but not sent.
+// receiver's part then waits. Its rest gets a later moment, so that no moment shows a send as received but not sent. The
+// prepared turns and the decisions of a transaction's segment wait for each other in the same way.
 
 // entryPart is a partition's part of an entry, whose turns before next are checked.
 type entryPart struct {
@@ -20,22 +23,37 @@ type entryPart struct {
 	overdue bool
 }
 
-// awaitsSender reports whether the next turn of a part handles a send that another part of its entry may still bring.
+// awaitsSender reports whether the next turn of a part depends on a turn that another part of its entry may still bring.
 func (l *Log) awaitsSender(part *entryPart) bool {
-	t := part.message.GetTurns()[part.next]
-	d := cmp.Or(t.GetPrepared().GetTurn(), t).GetCause().GetDelivery()
-	if d == nil || part.overdue {
-		return false
-	}
-	source := l.partitions[d.GetSource()]
-	_, sent := l.streams[streamID{d.GetSource(), part.entry.Partition}].find(d.GetSequence())
-	if sent || source == nil {
+	partition, missing := l.missingCause(part.entry, part.message.GetTurns()[part.next])
+	source := l.partitions[partition]
+	if !missing || part.overdue || source == nil {
 		return false
 	}
 	hasArrived := source.first+uint64(len(source.entries)) != part.entry.Index
 	return !hasArrived || slices.ContainsFunc(l.waiting, func(other *entryPart) bool {
-		return other.log == source && other.entry.Index == part.entry.Index
+		return other != part && other.log == source && other.entry.Index == part.entry.Index
 	})
+}
+
+// missingCause returns the partition of a turn that must precede t, and has not arrived.
+func (l *Log) missingCause(e *Entry, t *messages.Turn) (partition uint64, missing bool) {
+	cause := cmp.Or(t.GetPrepared().GetTurn(), t).GetCause()
+	partitionOf := func(id actors.ActorID) uint64 { return ring.Partition(id.Kind, id.Key, uint32(l.Partitions)) }
+	if own := l.locks[actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}]; t.GetDecides() && own != nil && own.isFollowed(l) {
+		return partitionOf(own.waitsFor()), true
+	}
+	if locked := cause.GetAtomic().GetLocked(); len(locked) > 0 && t.GetPrepared() != nil {
+		id := actorOf(locked[len(locked)-1])
+		sender := l.locks[id]
+		return partitionOf(id), sender == nil || atomicIDOf(sender.row.GetRequest()) != atomicIDOf(t.GetPrepared().GetTurn().GetRequest())
+	}
+	d := cause.GetDelivery()
+	if d == nil {
+		return 0, false
+	}
+	_, sent := l.streams[streamID{d.GetSource(), e.Partition}].find(d.GetSequence())
+	return d.GetSource(), !sent
 }
 
 // resumeWaiting continues the waiting parts as far as possible.

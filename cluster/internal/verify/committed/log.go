@@ -216,6 +216,8 @@ type Turn struct {
 	task *messages.Work
 	// lock is the one that the turn decides, or that its actor had; nil if there was none.
 	lock *lock
+	// forwarded is the turn whose handler returned the reply that this turn forwards or passes on; nil if that is unknown.
+	forwarded *Turn
 	// labels are those of the tasks that the turn can cancel.
 	labels labels
 	// receivers are the behaviors that it can send to, by kind.

@@ -102,6 +102,7 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 			l.differences(r, before.State, result{}, result{effects: want}))
 		return false
 	}
+	l.checkRoute(r, first.atomic)
 	b := ran.behavior
 	if !r.known { // the result of a task from before level 3
 		r.payload = ran.input.Payload
@@ -142,6 +143,8 @@ type result struct {
 	failure string
 	// dues are the times of the timers that it set.
 	dues []int64
+	// atomic are the atomic sends that follow the turn, in the order of the handlers.
+	atomic []*messages.Send
 }
 
 // whole returns the state after the turn if the turn changed it.
@@ -199,12 +202,15 @@ func (r *Turn) run(b *actors.Behavior, before *consistency.ActorState, in actors
 	for _, c := range e.Timers {
 		got.dues = append(got.dues, c.GetTimer().GetDue())
 	}
-	got.effects = outward(t, state, e.Atomic)
+	if r.hidesReply() {
+		t.Reply = nil
+	}
+	got.effects, got.atomic = outward(t, state, e.Atomic), e.Atomic
 	return got, endCoroutine
 }
 
 // outward returns the effects of a turn without what the engine adds, and without the times
-// of timers, which depend on the clock. The atomic sends follow the others.
+// of timers, which depend on the clock. The atomic sends follow the others, in the order of their receivers.
 func outward(t *messages.Turn, state []byte, atomic []*messages.Send) []byte {
 	o := &messages.Turn{
 		Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(),
@@ -224,7 +230,9 @@ func outward(t *messages.Turn, state []byte, atomic []*messages.Send) []byte {
 			})
 		}
 	}
-	o.Sends = append(o.Sends, atomic...)
+	for _, s := range slices.SortedFunc(slices.Values(atomic), compareReceivers) {
+		o.Sends = append(o.Sends, unmarked(s))
+	}
 	for _, w := range t.GetWorks() {
 		o.Works = append(o.Works, &messages.Work{
 			Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(),

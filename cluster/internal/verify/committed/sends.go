@@ -211,12 +211,18 @@ func (r *Turn) cause() *messages.Cause {
 // into a send after those of the handler.
 func (r *Turn) handled() *messages.Turn {
 	n := len(r.Message.GetSends())
-	if r.request.GetReplyTo() == "" || r.Message.GetRejection() != nil || n == 0 {
+	moved := r.request.GetReplyTo() != "" && r.Message.GetRejection() == nil && n > 0
+	if !moved && !r.hidesReply() {
 		return r.Message
 	}
 	t := proto.CloneOf(r.Message)
-	t.Reply = t.GetSends()[n-1].GetPayload()
-	t.Sends = t.GetSends()[:n-1]
+	if moved {
+		t.Reply = t.GetSends()[n-1].GetPayload()
+		t.Sends = t.GetSends()[:n-1]
+	}
+	if r.hidesReply() {
+		t.Reply = nil
+	}
 	return t
 }
 

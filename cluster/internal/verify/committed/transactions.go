@@ -86,10 +86,11 @@ func (l *Log) transaction(r *Turn) (listed bool) {
 		l.prepared(r, row)
 		return false
 	}
+	if t.GetCause().GetAtomic() != nil && (t.GetLocal() == nil || t.GetRequest() != nil) {
+		l.answered(r)
+	}
 	if t.GetLocal() != nil {
 		l.localPart(r)
-	} else if t.GetCause().GetAtomic() != nil {
-		l.answered(r)
 	}
 	if t.GetRejection().GetAbort() == messages.Abort_ABORT_UNSPECIFIED {
 		return true
@@ -136,20 +137,31 @@ func (l *Log) prepared(r *Turn, row *messages.PreparedTurn) {
 		return
 	}
 	l.checkAfter(r, own.sender.by)
-	if !endsWith(row.GetSends(), own.sender.row.GetSends()[1:]) {
+	if !includes(row.GetSends(), own.sender.row.GetSends()[1:]) {
 		l.violate(allOrNothing, r, "drops atomic sends of %s", own.sender.by.Place())
 	}
 }
 
-func endsWith(sends, rest []*messages.Send) bool {
-	return len(sends) >= len(rest) && slices.EqualFunc(sends[len(sends)-len(rest):], rest, equalSends)
+// isFollowed reports whether the next actor has prepared the lock's send, and has no decision yet.
+func (k *lock) isFollowed(l *Log) bool {
+	next := l.locks[k.waitsFor()]
+	return next != nil && k.row.GetRequest() != nil && atomicIDOf(next.row.GetTurn().GetRequest()) == atomicIDOf(k.row.GetRequest())
+}
+
+// includes reports whether sends has each of rest. The master may have changed their order, and marked more of them as overtaking.
+func includes(sends, rest []*messages.Send) bool {
+	return !slices.ContainsFunc(rest, func(want *messages.Send) bool {
+		return !slices.ContainsFunc(sends, func(s *messages.Send) bool {
+			return s.GetKey() == want.GetKey() && (s.GetOvertakes() || !want.GetOvertakes()) && equalSends(s, want)
+		})
+	})
 }
 
 func senderName(s *messages.Send) actors.ActorID {
 	return actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
 }
 
-func equalSends(a, b *messages.Send) bool { return proto.Equal(a, b) }
+func equalSends(a, b *messages.Send) bool { return proto.Equal(unmarked(a), unmarked(b)) }
 
 // senderOf returns the lock that waits for the atomic send which t handles. It is a violation if there is none.
 func (l *Log) senderOf(r *Turn, t *messages.Turn) *lock {
@@ -157,7 +169,7 @@ func (l *Log) senderOf(r *Turn, t *messages.Turn) *lock {
 	if locked := t.GetCause().GetAtomic().GetLocked(); len(locked) > 0 {
 		sender = l.locks[actorOf(locked[len(locked)-1])]
 	}
-	if sender == nil || sender.answer != nil || atomicIDOf(sender.row.GetRequest()) != atomicIDOf(t.GetRequest()) {
+	if sender == nil || sender.answer != nil || atomicIDOf(sender.row.GetRequest()) != atomicIDOf(protocol.RequestOf(t)) {
 		l.violate(sendFollowsPrepare, r, "handles an atomic send for which no committed prepared turn waits")
 		return nil
 	}
@@ -174,7 +186,9 @@ func (k *lock) waitsFor() actors.ActorID {
 
 // checkAfter checks Turn.after, on which recovery to a point in time relies.
 func (l *Log) checkAfter(r, cause *Turn) {
-	if after := r.Message.GetAfter(); !cause.restored && (after.GetPartition() != cause.Partition || after.GetIndex() < cause.Index) {
+	after := r.Message.GetAfter()
+	sameEntry := after == nil && r.Index == cause.Index && r.Term == cause.Term && r.time == cause.time
+	if !cause.restored && !sameEntry && (after.GetPartition() != cause.Partition || after.GetIndex() < cause.Index) {
 		l.violate(namesDependency, r, "follows %s, but names {%v}", cause.Place(), after)
 	}
 }
@@ -202,10 +216,11 @@ func (l *Log) answered(r *Turn) {
 		return
 	}
 	l.checkAfter(r, sender.by)
+	l.checkMayReject(r, send)
 	if t.GetRejection() != nil {
 		return
 	}
-	if rest := sender.row.GetSends()[1:]; len(rest) > 0 {
+	if rest := sender.row.GetSends()[1:]; !includes(r.atomicSends(), rest) {
 		l.violate(allOrNothing, r, "commits its transaction without %s of %s/%s", rest[0].GetMethod(), rest[0].GetKind(), rest[0].GetKey())
 	}
 	for k := sender; k != nil; k = k.sender {
@@ -242,12 +257,13 @@ func (l *Log) decided(r *Turn) {
 		r.receivers = l.BehaviorsOf(entry.release)
 	}
 	l.checkDecision(r, own)
+	l.checkForwarded(r, own.answer)
 	prepared := own.row.GetTurn()
 	why := t.GetRejection()
 	aborted := why.GetAbort() != messages.Abort_ABORT_UNSPECIFIED
 	switch {
 	case aborted:
-	case t.GetMethod() != prepared.GetMethod() || !proto.Equal(t.GetRequest(), prepared.GetRequest()):
+	case t.GetMethod() != prepared.GetMethod() || !proto.Equal(protocol.RequestOf(t), prepared.GetRequest()):
 		l.violate(hasPreparedEffects, r, "answers another request than %s", own.by.Place())
 	case why != nil && changesActor(withoutRejectionEffects(t)):
 		l.violate(allOrNothing, r, "is rejected, and has effects")
@@ -266,14 +282,17 @@ func (l *Log) checkDecision(r *Turn, own *lock) {
 	id := atomicIDOf(own.row.GetRequest())
 	got := r.Message.GetRejection()
 	want, answered := l.restoredAnswers[id]
-	switch next := l.locks[own.waitsFor()]; {
+	switch {
 	case own.row.GetCommitted():
 		want = nil
 	case own.answer != nil:
 		want = own.answer.Message.GetRejection()
 		l.checkAfter(r, own.answer)
+		if own.answer.Message.GetUnanswered() != nil && (own.answer.Index != r.Index || own.answer.Term != r.Term) {
+			l.violate(allOrNothing, own.answer, "stores no answer, but its sender is decided in another entry: %s", r.Place())
+		}
 	case answered:
-	case got.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || (next != nil && atomicIDOf(next.row.GetTurn().GetRequest()) == id):
+	case got.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || own.isFollowed(l):
 		l.violate(allOrNothing, r, "is %s before %s has answered", decisionText(got), own.waitsFor())
 		return
 	default:
@@ -321,6 +340,9 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 	}
 	prepared := proto.CloneOf(row.GetTurn())
 	decided := r.handled()
+	if r.hidesReply() {
+		prepared.Reply = nil
+	}
 	if prepared.GetState().GetDeleted() != decided.GetState().GetDeleted() ||
 		(prepared.GetErasure() == nil) != (decided.GetErasure() == nil) {
 		l.violate(hasPreparedEffects, r, "and %s differ in the deletion of the actor", r.lock.by.Place())

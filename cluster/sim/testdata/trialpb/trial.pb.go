@@ -2010,7 +2010,9 @@ type Deal struct {
 	// The transaction that some effects start afterwards.
 	Later *Deal `protobuf:"bytes,6,opt,name=later,proto3" json:"later,omitempty"`
 	// Makes each request unique.
-	Number        uint64 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`
+	Number uint64 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`
+	// The handler answers with the reply of its last part.
+	Forwards      bool `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2092,6 +2094,13 @@ func (x *Deal) GetNumber() uint64 {
 		return x.Number
 	}
 	return 0
+}
+
+func (x *Deal) GetForwards() bool {
+	if x != nil {
+		return x.Forwards
+	}
+	return false
 }
 
 var File_trial_proto protoreflect.FileDescriptor
@@ -2269,7 +2278,7 @@ const file_trial_proto_rawDesc = "" +
 	"\x05Purse\x12\x18\n" +
 	"\abalance\x18\x01 \x01(\x03R\abalance\x12\x14\n" +
 	"\x05deals\x18\x02 \x01(\x04R\x05deals\x12\x18\n" +
-	"\aballast\x18\x03 \x01(\fR\aballast\"\xba\x01\n" +
+	"\aballast\x18\x03 \x01(\fR\aballast\"\xd6\x01\n" +
 	"\x04Deal\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -2277,7 +2286,8 @@ const file_trial_proto_rawDesc = "" +
 	"\x06effect\x18\x04 \x01(\tR\x06effect\x12!\n" +
 	"\x05parts\x18\x05 \x03(\v2\v.trial.DealR\x05parts\x12!\n" +
 	"\x05later\x18\x06 \x01(\v2\v.trial.DealR\x05later\x12\x16\n" +
-	"\x06number\x18\a \x01(\x04R\x06numberBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
+	"\x06number\x18\a \x01(\x04R\x06number\x12\x1a\n" +
+	"\bforwards\x18\b \x01(\bR\bforwardsBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
 
 var (
 	file_trial_proto_rawDescOnce sync.Once

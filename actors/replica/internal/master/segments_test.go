@@ -175,7 +175,7 @@ func TestLocalTransactionSharesAnEntryIfItFits(t *testing.T) {
 		f.mode.Set(shared.BlockResetting, true) // nothing is proposed
 		f.recorder.recordEnd(counterNamed("other"), f.turnOf(guard.Send), nil)
 		b := f.pipeline.open
-		f.env.Cfg.Limits.EntryBytes = b.bytes + f.activeCounter("a").prepared.heldBytes + spare
+		f.env.Cfg.Limits.EntryBytes = b.bytes + f.activeCounter("a").prepared.segmentBytes + spare
 		f.runner.endReadLocks(f.env.Tick + 100)
 		f.passes()
 		wantExactly(t, "turns of the first entry", len(b.entry.GetTurns()), want)
@@ -254,7 +254,7 @@ func TestHeldTurnMayFillItsLimit(t *testing.T) {
 	for size, want := range map[int]bool{heldBytesMax: true, heldBytesMax + 1: false} {
 		f := newLocalFixture(t)
 		f.transactions.admit = func(*turn) {}
-		p := &preparedTurn{act: &activation{}, turn: &turn{}, row: &messages.PreparedTurn{Sends: []*messages.Send{{}}}}
-		wantExactly(t, "held", f.transactions.hold(p, size), want)
+		p := &preparedTurn{act: &activation{}, turn: &turn{}, bytes: size, row: &messages.PreparedTurn{Sends: []*messages.Send{{}}}}
+		wantExactly(t, "held", f.transactions.hold(p), want)
 	}
 }
