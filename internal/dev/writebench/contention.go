@@ -26,10 +26,14 @@ type keyList = *wrapperspb.StringValue
 var (
 	change = actors.NewCommand[keyList, number]("cell", "Change")
 	notify = actors.NewCommand[keyList, number]("cell", "Notify")
+	pair   = actors.NewCommand[keyList, number]("cell", "Pair")
+	pass   = actors.NewCommand[keyList, number]("cell", "Pass")
+	count  = actors.NewInternalCommand[keyList, number]("cell", "Count")
 	look   = actors.NewQuery[keyList, number]("cell", "Look")
 )
 
-// cell returns a kind whose commands count, and send Change to the listed actors: atomically or not.
+// cell returns a kind whose commands count, and send Change to the listed actors: atomically or not. Pair and Pass differ only in
+// whose count they return.
 func cell() *actors.Behavior {
 	sending := func(options ...actors.SendOption) func(*actors.Tx[number], keyList) (number, error) {
 		return func(tx *actors.Tx[number], others keyList) (number, error) {
@@ -41,6 +45,19 @@ func cell() *actors.Behavior {
 		}
 	}
 	return actors.Define("cell", actors.On(change, sending(actors.Atomic())), actors.On(notify, sending()),
+		actors.On(count, func(tx *actors.Tx[number], _ keyList) (number, error) {
+			tx.State.Value++
+			return tx.State, nil
+		}),
+		actors.On(pair, func(tx *actors.Tx[number], other keyList) (number, error) {
+			tx.State.Value++
+			count.Send(tx, other.GetValue(), nil, actors.Atomic())
+			return tx.State, nil
+		}),
+		actors.On(pass, func(tx *actors.Tx[number], other keyList) (number, error) {
+			tx.State.Value++
+			return count.Forward(tx, other.GetValue(), nil)
+		}),
 		actors.Read(look, func(v actors.View[number], _ keyList) (number, error) { return v.State, nil }))
 }
 
@@ -75,6 +92,17 @@ func onCells(tags int, call func(context.Context, actors.Client, []string) error
 func changeEight(ctx context.Context, c actors.Client, keys []string) error {
 	_, err := change.Call(ctx, c, keys[0], wrapperspb.String(strings.Join(keys[1:], " ")))
 	return err
+}
+
+// changeTwo returns a call of Pair or Pass.
+func changeTwo(command actors.Command[keyList, number]) func(context.Context, actors.Client, []string) error {
+	return func(ctx context.Context, c actors.Client, keys []string) error {
+		reply, err := command.Call(ctx, c, keys[0], wrapperspb.String(keys[1]))
+		if err == nil && reply.GetValue() == 0 {
+			return errors.New("the reply is empty")
+		}
+		return err
+	}
 }
 
 func readEight(ctx context.Context, c actors.Client, keys []string) error {

@@ -64,6 +64,9 @@ var unsampled = &client{"unsampled", "without a rehearsal", ringmaster, writes, 
 // transfer is also what the client "one-receiver" is compared with.
 var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(load.Accounts{}), etcdTransfer}
 
+// atomicPair is what the client "forward" is compared with.
+var atomicPair = &client{"pair", "with an atomic send", busyRingmaster, cells, onCells(0, changeTwo(pair)), nil}
+
 // withoutAsk is what the client "ask" is compared with.
 var withoutAsk = &client{"no-ask", "without the ask", busyRingmaster, writes, onPlayers(write), nil}
 
@@ -94,6 +97,8 @@ var clients = byName(
 	&client{"skewed", "Go, Zipf 0.99", ringmaster, transfers, transferGo(load.Accounts{Skew: 0.99}), transfer},
 	&client{"wide", "Go, a transaction of eight", busyRingmaster, cells, onCells(0, changeEight), nil},
 	&client{"wide-tagged", "Go, a transaction of eight with one tag", busyRingmaster, cells, onCells(1, changeEight), nil},
+	atomicPair,
+	&client{"forward", "Go, a forward", busyRingmaster, cells, onCells(0, changeTwo(pass)), atomicPair},
 	&client{"together", "Go, a write and a read of eight", busyRingmaster, cells, onCells(0, readEight), nil},
 	&client{"hot-send", "Go, a send to one actor", busyRingmaster, cells, onCells(0, sendToHotCell), nil},
 	withoutAsk,
