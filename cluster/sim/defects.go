@@ -125,6 +125,7 @@ var defects = []Defect{
 	{"fence-forgotten", "a request that is reported as fenced never runs", NeedsOutcomes},
 	{"filter-misses-writes", "a request ID takes effect once after its answer has left memory", NeedsCommands},
 	{"filter-starts-empty", "a request ID takes effect once across restarts", NeedsCommands},
+	{"forward-not-stored", "a new master gets the forwarded reply", NeedsTransactions},
 	{"fsync-retried", "a failed write or fsync stops the node", NeedsCommands},
 	{"gap-untold", "a watcher gets a gap event for missed events", NeedsEvents},
 	{"gone-by-old-table", "only a master with the newest table removes a replica", NeedsSteps},

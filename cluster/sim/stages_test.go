@@ -19,6 +19,7 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"backlog-unthrottled":       stageBacklog,
 	"crashing-work-repeated":    stageCrashingWork,
 	"decision-in-pause":         stagePausedDeals,
+	"segment-decided-apart":     stageShortEntries,
 	"lock-queue-unchecked":      stageLongContention,
 	"transactions-always-wait":  stageContention,
 	"restore-without-prepared":  stageRestoredLocks,

@@ -104,6 +104,13 @@ func stageTransactions(seed uint64) (Config, func(w *World)) {
 	}
 }
 
+// stageShortEntries closes each entry as early as possible, in groups of several partitions.
+func stageShortEntries(seed uint64) (Config, func(w *World)) {
+	cfg, body := stageTransactions(seed)
+	cfg.SeparateLogs, cfg.Partitions, cfg.Limits.EntryBytes = false, 6, 1
+	return cfg, body
+}
+
 // mixReleases restarts nodes with either release during bursts, and in the end with the newer one.
 func mixReleases(w *World) {
 	w.deploy(market(1))

@@ -28,7 +28,7 @@ var (
 	notify = actors.NewCommand[keyList, number]("cell", "Notify")
 	pair   = actors.NewCommand[keyList, number]("cell", "Pair")
 	pass   = actors.NewCommand[keyList, number]("cell", "Pass")
-	count  = actors.NewInternalCommand[keyList, number]("cell", "Count")
+	bump   = actors.NewInternalCommand[keyList, number]("cell", "Bump")
 	look   = actors.NewQuery[keyList, number]("cell", "Look")
 )
 
@@ -45,18 +45,18 @@ func cell() *actors.Behavior {
 		}
 	}
 	return actors.Define("cell", actors.On(change, sending(actors.Atomic())), actors.On(notify, sending()),
-		actors.On(count, func(tx *actors.Tx[number], _ keyList) (number, error) {
+		actors.On(bump, func(tx *actors.Tx[number], _ keyList) (number, error) {
 			tx.State.Value++
 			return tx.State, nil
 		}),
 		actors.On(pair, func(tx *actors.Tx[number], other keyList) (number, error) {
 			tx.State.Value++
-			count.Send(tx, other.GetValue(), nil, actors.Atomic())
+			bump.Send(tx, other.GetValue(), nil, actors.Atomic())
 			return tx.State, nil
 		}),
 		actors.On(pass, func(tx *actors.Tx[number], other keyList) (number, error) {
 			tx.State.Value++
-			return count.Forward(tx, other.GetValue(), nil)
+			return bump.Forward(tx, other.GetValue(), nil)
 		}),
 		actors.Read(look, func(v actors.View[number], _ keyList) (number, error) { return v.State, nil }))
 }

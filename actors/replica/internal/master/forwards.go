@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -63,7 +64,7 @@ func (p *preparedTurn) takeForwarded(done *actors.Effects, reply *messages.Reply
 }
 
 // recordForwarded adds a forwarded reply to a turn that has its cause, and returns how many bytes that adds.
-func recordForwarded(t *turn, e *messages.Turn, reply *messages.Reply) (size int) {
+func recordForwarded(env *shared.Env, t *turn, e *messages.Turn, reply *messages.Reply) (size int) {
 	switch {
 	case t.replyLost:
 		e.Sends[len(e.Sends)-1].Rejection = protocol.LostReply()
@@ -72,7 +73,7 @@ func recordForwarded(t *turn, e *messages.Turn, reply *messages.Reply) (size int
 		return 0 // it has no answer, and a chain of forwards would repeat the reply for each actor
 	}
 	e.Reply, e.ReplyLost = reply.Payload, reply.ReplyDropped
-	if t.Delivery == nil { // the session of sends stores no replies
+	if t.Delivery == nil && !plantedForwardNotStored(env, t) { // the session of sends stores no replies
 		e.ReplyOrigin = reply.Origin
 	}
 	if t.Atomic == nil {

@@ -294,6 +294,11 @@ func (ts *transactions) plantedSegmentDecidedApart() {
 	}
 }
 
+// plantedForwardNotStored stores the answer to an atomic send without its forwarded reply.
+func plantedForwardNotStored(env *shared.Env, t *turn) bool {
+	return t.Atomic != nil && env.Planted("forward-not-stored")
+}
+
 // plantedOvertakingUnmarked lets a send reject ahead of earlier ones.
 func plantedOvertakingUnmarked(env *shared.Env) bool { return env.Planted("overtaking-unmarked") }
 

@@ -187,7 +187,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		size += rc.recordCause(e, cause)
 	}
 	if reply.Origin != 0 || reply.ReplyDropped || t.replyLost {
-		size += recordForwarded(t, e, reply)
+		size += recordForwarded(rc.env, t, e, reply)
 	}
 	e.Unanswered = t.unanswered
 	if t.local != nil {

@@ -115,9 +115,9 @@ func (p *preparedTurn) lastOfSegment() *preparedTurn {
 
 // logSegment adds the turns of a segment to the open entry, as prepared.
 func (ts *transactions) logSegment(last *preparedTurn) {
-	ts.env.ReachedIf(last.turn.sender != nil, "several turns of a transaction were prepared together")
 	segment := slices.Collect(last.backward)
 	slices.Reverse(segment)
+	ts.env.ReachedIf(segment[0].held && segment[0].turn.Atomic == nil, "a local transaction had to log its turns")
 	ts.openEntry(last, false)
 	b := ts.pipeline.open
 	for _, p := range segment {
