@@ -38,7 +38,10 @@ func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 	if f := rn.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
-	rn.countFailure(a, t, false, fmt.Sprintf("%s %s: %s", t.Name(), errtext.Panicked, text))
+	// An earlier send may reject the transaction that has made this one run early. If not, the next run counts.
+	if !t.Atomic.GetOvertakes() {
+		rn.countFailure(a, t, false, fmt.Sprintf("%s %s: %s", t.Name(), errtext.Panicked, text))
+	}
 	rn.active.release(a)
 	rn.reads.answerError(t, &messages.Reply{
 		Code: messages.Code_CODE_FAILED,
@@ -85,7 +88,8 @@ func (rn *runner) abortTurn(a *activation) {
 func (a *activation) backsOffFrom(t *turn) bool {
 	runsHandler := t.subjectTo(guard.Backoff) && t.NeedsState()
 	// A watcher's send may repair the actor. A message that an operator has discarded ends even if its handler fails again.
-	return runsHandler && !a.watchedBy(t) && !t.discardsIfFailing()
+	// A transaction that runs again in order must get the error that its first run has caused, or its caller would retry forever.
+	return runsHandler && !a.watchedBy(t) && !t.discardsIfFailing() && !t.Atomic.GetInOrder()
 }
 
 // refuseBackingOff answers the queued requests of an actor that backs off for some ticks.

@@ -99,8 +99,8 @@ func (vs *verdicts) turnFailed(t *turn, cause string, held bool) {
 func (vs *verdicts) errorReturned(t *turn, reply *messages.Reply) {
 	held := reply.GetHold() != 0
 	sendFailed := t.Delivery != nil && failing.Fails(reply)
-	// An atomic send is invalid if its transaction breaks a limit, which is not the receiver's fault.
-	atomicFailed := t.Atomic != nil && reply.GetCode() == messages.Code_CODE_FAILED
+	// An atomic send is invalid if its transaction breaks a limit, which is not the receiver's fault. One that ran early runs again.
+	atomicFailed := t.Atomic != nil && !t.Atomic.GetOvertakes() && reply.GetCode() == messages.Code_CODE_FAILED
 	if held || sendFailed || atomicFailed {
 		vs.turnFailed(t, reply.GetMessage(), held)
 	}
