@@ -1,4 +1,4 @@
-// Recipes runs the kinds of seven recipes in docs/recipes. Its model, tool and database are fakes, so it needs no other service.
+// Recipes runs the kinds of eight recipes in docs/recipes. Its model, tool and database are fakes, so it needs no other service.
 package main
 
 import (
@@ -14,6 +14,7 @@ func main() {
 		kinds.Queue(),
 		kinds.Author(), kinds.Timeline(),
 		kinds.Supplier(), kinds.Comparison(),
+		kinds.Booking(), kinds.Show(),
 		kinds.Assistant(kinds.FakeModel, kinds.FakeTools),
 		kinds.Cleanup(kinds.FakePurge),
 	}}.Main()

@@ -24,6 +24,63 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Stage is how far a booking has come.
+type Stage int32
+
+const (
+	// Nothing has been booked with this key.
+	Stage_STAGE_UNSPECIFIED Stage = 0
+	Stage_STAGE_HELD        Stage = 1
+	Stage_STAGE_CONFIRMED   Stage = 2
+	Stage_STAGE_CANCELED    Stage = 3
+	Stage_STAGE_EXPIRED     Stage = 4
+)
+
+// Enum value maps for Stage.
+var (
+	Stage_name = map[int32]string{
+		0: "STAGE_UNSPECIFIED",
+		1: "STAGE_HELD",
+		2: "STAGE_CONFIRMED",
+		3: "STAGE_CANCELED",
+		4: "STAGE_EXPIRED",
+	}
+	Stage_value = map[string]int32{
+		"STAGE_UNSPECIFIED": 0,
+		"STAGE_HELD":        1,
+		"STAGE_CONFIRMED":   2,
+		"STAGE_CANCELED":    3,
+		"STAGE_EXPIRED":     4,
+	}
+)
+
+func (x Stage) Enum() *Stage {
+	p := new(Stage)
+	*p = x
+	return p
+}
+
+func (x Stage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Stage) Descriptor() protoreflect.EnumDescriptor {
+	return file_recipes_recipes_proto_enumTypes[0].Descriptor()
+}
+
+func (Stage) Type() protoreflect.EnumType {
+	return &file_recipes_recipes_proto_enumTypes[0]
+}
+
+func (x Stage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Stage.Descriptor instead.
+func (Stage) EnumDescriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{0}
+}
+
 // Empty is a request or reply without fields.
 type Empty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1165,6 +1222,248 @@ func (x *Username) GetOwner() string {
 	return ""
 }
 
+// Booking is the state of a booking, and its reply.
+type Booking struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stage         Stage                  `protobuf:"varint,1,opt,name=stage,proto3,enum=recipes.Stage" json:"stage,omitempty"`
+	Show          string                 `protobuf:"bytes,2,opt,name=show,proto3" json:"show,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Booking) Reset() {
+	*x = Booking{}
+	mi := &file_recipes_recipes_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Booking) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Booking) ProtoMessage() {}
+
+func (x *Booking) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Booking.ProtoReflect.Descriptor instead.
+func (*Booking) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Booking) GetStage() Stage {
+	if x != nil {
+		return x.Stage
+	}
+	return Stage_STAGE_UNSPECIFIED
+}
+
+func (x *Booking) GetShow() string {
+	if x != nil {
+		return x.Show
+	}
+	return ""
+}
+
+// HoldRequest asks for seats of a show.
+type HoldRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Show          string                 `protobuf:"bytes,1,opt,name=show,proto3" json:"show,omitempty"`
+	Seats         uint32                 `protobuf:"varint,2,opt,name=seats,proto3" json:"seats,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldRequest) Reset() {
+	*x = HoldRequest{}
+	mi := &file_recipes_recipes_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldRequest) ProtoMessage() {}
+
+func (x *HoldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
+func (*HoldRequest) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *HoldRequest) GetShow() string {
+	if x != nil {
+		return x.Show
+	}
+	return ""
+}
+
+func (x *HoldRequest) GetSeats() uint32 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
+// Seats lists seats of a show.
+type Seats struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Numbers       []uint32               `protobuf:"varint,1,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Seats) Reset() {
+	*x = Seats{}
+	mi := &file_recipes_recipes_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Seats) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Seats) ProtoMessage() {}
+
+func (x *Seats) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Seats.ProtoReflect.Descriptor instead.
+func (*Seats) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Seats) GetNumbers() []uint32 {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+// Show is the state of a show.
+type Show struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key of the booking that has each seat, by the seat's number. Free seats have no entry.
+	Bookings      map[uint32]string `protobuf:"bytes,1,rep,name=bookings,proto3" json:"bookings,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Show) Reset() {
+	*x = Show{}
+	mi := &file_recipes_recipes_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Show) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Show) ProtoMessage() {}
+
+func (x *Show) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Show.ProtoReflect.Descriptor instead.
+func (*Show) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *Show) GetBookings() map[uint32]string {
+	if x != nil {
+		return x.Bookings
+	}
+	return nil
+}
+
+// SeatsRequest names a booking.
+type SeatsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Booking       string                 `protobuf:"bytes,1,opt,name=booking,proto3" json:"booking,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeatsRequest) Reset() {
+	*x = SeatsRequest{}
+	mi := &file_recipes_recipes_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeatsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeatsRequest) ProtoMessage() {}
+
+func (x *SeatsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_recipes_recipes_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeatsRequest.ProtoReflect.Descriptor instead.
+func (*SeatsRequest) Descriptor() ([]byte, []int) {
+	return file_recipes_recipes_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *SeatsRequest) GetBooking() string {
+	if x != nil {
+		return x.Booking
+	}
+	return ""
+}
+
 var File_recipes_recipes_proto protoreflect.FileDescriptor
 
 const file_recipes_recipes_proto_rawDesc = "" +
@@ -1232,7 +1531,29 @@ const file_recipes_recipes_proto_rawDesc = "" +
 	"\x0eSetNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\" \n" +
 	"\bUsername\x12\x14\n" +
-	"\x05owner\x18\x01 \x01(\tR\x05ownerB@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
+	"\x05owner\x18\x01 \x01(\tR\x05owner\"C\n" +
+	"\aBooking\x12$\n" +
+	"\x05stage\x18\x01 \x01(\x0e2\x0e.recipes.StageR\x05stage\x12\x12\n" +
+	"\x04show\x18\x02 \x01(\tR\x04show\"7\n" +
+	"\vHoldRequest\x12\x12\n" +
+	"\x04show\x18\x01 \x01(\tR\x04show\x12\x14\n" +
+	"\x05seats\x18\x02 \x01(\rR\x05seats\"!\n" +
+	"\x05Seats\x12\x18\n" +
+	"\anumbers\x18\x01 \x03(\rR\anumbers\"|\n" +
+	"\x04Show\x127\n" +
+	"\bbookings\x18\x01 \x03(\v2\x1b.recipes.Show.BookingsEntryR\bbookings\x1a;\n" +
+	"\rBookingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"(\n" +
+	"\fSeatsRequest\x12\x18\n" +
+	"\abooking\x18\x01 \x01(\tR\abooking*j\n" +
+	"\x05Stage\x12\x15\n" +
+	"\x11STAGE_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\n" +
+	"STAGE_HELD\x10\x01\x12\x13\n" +
+	"\x0fSTAGE_CONFIRMED\x10\x02\x12\x12\n" +
+	"\x0eSTAGE_CANCELED\x10\x03\x12\x11\n" +
+	"\rSTAGE_EXPIRED\x10\x04B@Z>github.com/ringmaster/ringmaster/examples/recipes/recipespbb\x06proto3"
 
 var (
 	file_recipes_recipes_proto_rawDescOnce sync.Once
@@ -1246,47 +1567,57 @@ func file_recipes_recipes_proto_rawDescGZIP() []byte {
 	return file_recipes_recipes_proto_rawDescData
 }
 
-var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_recipes_recipes_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_recipes_recipes_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_recipes_recipes_proto_goTypes = []any{
-	(*Empty)(nil),                 // 0: recipes.Empty
-	(*Author)(nil),                // 1: recipes.Author
-	(*PublishRequest)(nil),        // 2: recipes.PublishRequest
-	(*Post)(nil),                  // 3: recipes.Post
-	(*Timeline)(nil),              // 4: recipes.Timeline
-	(*FollowRequest)(nil),         // 5: recipes.FollowRequest
-	(*ReadReply)(nil),             // 6: recipes.ReadReply
-	(*Price)(nil),                 // 7: recipes.Price
-	(*CompareRequest)(nil),        // 8: recipes.CompareRequest
-	(*Comparison)(nil),            // 9: recipes.Comparison
-	(*Question)(nil),              // 10: recipes.Question
-	(*Chat)(nil),                  // 11: recipes.Chat
-	(*Message)(nil),               // 12: recipes.Message
-	(*ToolCall)(nil),              // 13: recipes.ToolCall
-	(*Chunk)(nil),                 // 14: recipes.Chunk
-	(*PurgeRequest)(nil),          // 15: recipes.PurgeRequest
-	(*Queue)(nil),                 // 16: recipes.Queue
-	(*Item)(nil),                  // 17: recipes.Item
-	(*TakeReply)(nil),             // 18: recipes.TakeReply
-	(*Favorite)(nil),              // 19: recipes.Favorite
-	(*Member)(nil),                // 20: recipes.Member
-	(*SetNameRequest)(nil),        // 21: recipes.SetNameRequest
-	(*Username)(nil),              // 22: recipes.Username
-	nil,                           // 23: recipes.Comparison.CentsEntry
-	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+	(Stage)(0),                    // 0: recipes.Stage
+	(*Empty)(nil),                 // 1: recipes.Empty
+	(*Author)(nil),                // 2: recipes.Author
+	(*PublishRequest)(nil),        // 3: recipes.PublishRequest
+	(*Post)(nil),                  // 4: recipes.Post
+	(*Timeline)(nil),              // 5: recipes.Timeline
+	(*FollowRequest)(nil),         // 6: recipes.FollowRequest
+	(*ReadReply)(nil),             // 7: recipes.ReadReply
+	(*Price)(nil),                 // 8: recipes.Price
+	(*CompareRequest)(nil),        // 9: recipes.CompareRequest
+	(*Comparison)(nil),            // 10: recipes.Comparison
+	(*Question)(nil),              // 11: recipes.Question
+	(*Chat)(nil),                  // 12: recipes.Chat
+	(*Message)(nil),               // 13: recipes.Message
+	(*ToolCall)(nil),              // 14: recipes.ToolCall
+	(*Chunk)(nil),                 // 15: recipes.Chunk
+	(*PurgeRequest)(nil),          // 16: recipes.PurgeRequest
+	(*Queue)(nil),                 // 17: recipes.Queue
+	(*Item)(nil),                  // 18: recipes.Item
+	(*TakeReply)(nil),             // 19: recipes.TakeReply
+	(*Favorite)(nil),              // 20: recipes.Favorite
+	(*Member)(nil),                // 21: recipes.Member
+	(*SetNameRequest)(nil),        // 22: recipes.SetNameRequest
+	(*Username)(nil),              // 23: recipes.Username
+	(*Booking)(nil),               // 24: recipes.Booking
+	(*HoldRequest)(nil),           // 25: recipes.HoldRequest
+	(*Seats)(nil),                 // 26: recipes.Seats
+	(*Show)(nil),                  // 27: recipes.Show
+	(*SeatsRequest)(nil),          // 28: recipes.SeatsRequest
+	nil,                           // 29: recipes.Comparison.CentsEntry
+	nil,                           // 30: recipes.Show.BookingsEntry
+	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
 }
 var file_recipes_recipes_proto_depIdxs = []int32{
-	3,  // 0: recipes.ReadReply.posts:type_name -> recipes.Post
-	23, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
-	12, // 2: recipes.Chat.messages:type_name -> recipes.Message
-	13, // 3: recipes.Message.tool_call:type_name -> recipes.ToolCall
-	24, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
-	17, // 5: recipes.TakeReply.item:type_name -> recipes.Item
-	24, // 6: recipes.Favorite.liked:type_name -> google.protobuf.Timestamp
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	4,  // 0: recipes.ReadReply.posts:type_name -> recipes.Post
+	29, // 1: recipes.Comparison.cents:type_name -> recipes.Comparison.CentsEntry
+	13, // 2: recipes.Chat.messages:type_name -> recipes.Message
+	14, // 3: recipes.Message.tool_call:type_name -> recipes.ToolCall
+	31, // 4: recipes.PurgeRequest.before:type_name -> google.protobuf.Timestamp
+	18, // 5: recipes.TakeReply.item:type_name -> recipes.Item
+	31, // 6: recipes.Favorite.liked:type_name -> google.protobuf.Timestamp
+	0,  // 7: recipes.Booking.stage:type_name -> recipes.Stage
+	30, // 8: recipes.Show.bookings:type_name -> recipes.Show.BookingsEntry
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_recipes_recipes_proto_init() }
@@ -1299,13 +1630,14 @@ func file_recipes_recipes_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_recipes_recipes_proto_rawDesc), len(file_recipes_recipes_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   24,
+			NumEnums:      1,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_recipes_recipes_proto_goTypes,
 		DependencyIndexes: file_recipes_recipes_proto_depIdxs,
+		EnumInfos:         file_recipes_recipes_proto_enumTypes,
 		MessageInfos:      file_recipes_recipes_proto_msgTypes,
 	}.Build()
 	File_recipes_recipes_proto = out.File
