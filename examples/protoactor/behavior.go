@@ -1,5 +1,6 @@
 // Package protoactor implements one wallet twice: as a Proto.Actor grain and as a Ringmaster
-// behavior. docs/guides/protoactor.md leads from the first to the second.
+// behavior. docs/guides/protoactor.md leads from the first to the second. [Session] uses both
+// runtimes together: a plain Proto.Actor actor holds a connection, and calls the durable wallet.
 package protoactor
 
 import (

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	grains "github.com/asynkron/protoactor-go/cluster"
 	provider "github.com/asynkron/protoactor-go/cluster/clusterproviders/test"
 	"github.com/asynkron/protoactor-go/cluster/identitylookup/disthash"
@@ -147,8 +146,7 @@ var grainFactory sync.Mutex
 func startGrains(t *testing.T, store Store) member {
 	grainFactory.Lock()
 	t.Cleanup(grainFactory.Unlock)
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
-	c := grains.New(system, grains.Configure("wallets", provider.NewTestProvider(provider.NewInMemAgent()), disthash.New(),
+	c := grains.New(newSystem(), grains.Configure("wallets", provider.NewTestProvider(provider.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), grains.WithKinds(Kind(store))))
 	c.StartMember()
 	t.Cleanup(func() { c.Shutdown(false) })
