@@ -15,6 +15,7 @@
 //   - Call actors: [Client], [CommandOption], [Idempotent], [WithReceipt], [Receipt], [QueryOption], [MaxLag],
 //     [WithReadInfo], [ReadInfo].
 //   - Handle errors: [Error], [Code], [CodeOf], [CodeName], [RejectionOf], [Request], [ErrDiskFull].
+//   - Wrap all handlers of a kind: [Around], [Call], [Next].
 //   - Store growing data: [NewBucket], [Bucket], [OrderedKey], [KeyNumber].
 //   - Send to other actors: [SendOption], [Atomic], [ReplyTo], [IfRejected], [CorrelationID].
 //   - Read other actors: [Answer], [ReadTogether], [BoundQuery], [AnyQuery].
@@ -114,12 +115,16 @@
 // waits for another actor during a turn does not compile, so actors cannot deadlock. [Query.Ask]
 // reads another actor without blocking: the handler runs again when the answer has arrived.
 //
+// [Around] wraps all handlers of a kind, for checks of the caller, validation and logging. Its function
+// is part of the turn, so the same rules apply.
+//
 // # Effects
 //
 //   - [Command.Send] sends a command to another actor, exactly once and in order for each pair
 //     of actors. [ReplyTo] delivers the reply to the sender, and [IfRejected] handles a
 //     rejection. With [Atomic], the turn and the command take effect together. [Query.Send] queries
 //     another actor.
+//   - [Command.Forward] makes an atomic send whose reply becomes that of the turn.
 //   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
 //     [Schedule] declares a timer that exists from the start.
 //   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
@@ -181,6 +186,11 @@
 // If Credit rejects, the caller of Pay gets that rejection, and both accounts stay as they were.
 // Clients can't call Credit, whose token comes from [NewInternalCommand]. Package examples/bank has the
 // full version, and also the form without a transaction, in which [IfRejected] undoes the debit.
+//
+// A handler has returned before its receivers run, so it can't read their replies. To give the caller a
+// receiver's reply, it returns the result of [Command.Forward]:
+//
+//	return Reserve.Forward(tx, m.Show, m)
 //
 // # Queries
 //

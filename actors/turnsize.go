@@ -12,7 +12,7 @@ import (
 
 // TurnBytesMax is the maximum size of a turn's new state, reply and effects together, in bytes.
 // A turn is replicated as one message between nodes, of at most 16 MiB. [MaxState], [MaxReply],
-// [MaxValue] and [MaxEffects] cannot raise this limit.
+// [MaxValue] and [MaxEffects] cannot raise this limit. The turns that a forwarded reply passes may have half of it, 7.5 MiB.
 const TurnBytesMax = 15 << 20
 
 // measureFrom is the estimated size at which a turn's effects are measured exactly. Below it, the
