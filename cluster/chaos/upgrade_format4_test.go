@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -27,6 +26,9 @@ const transactionsLevel = 4
 type format4 struct {
 	*operating
 	feed counterFeed
+	// wideKeys are the actors of the load's wide transactions, and wideDone counts the acknowledged ones.
+	wideKeys []string
+	wideDone atomic.Int64
 }
 
 // upgradeFormat4 lets each program finish the work that the other has begun.
@@ -43,7 +45,12 @@ func upgradeFormat4(t *testing.T, release testkit.Release, level uint32) {
 	counts := u.added
 
 	u.repairTables(newer, "n1")
-	u.underLoad(func() { u.restart(newer, "n2", "n3") })
+	u.underLoad(func() {
+		for _, node := range []string{"n2", "n3"} {
+			u.awaitMixedTransaction()
+			u.restart(newer, node)
+		}
+	})
 	u.finishMap("upgraded")
 	u.openMap("rolled-back")
 	u.feed.refusing.Store(true)
@@ -73,6 +80,7 @@ func startFormat4(t *testing.T, program string) *format4 {
 	u := &format4{operating: startOperating(t, cfg)}
 	u.open()
 	u.writeValues()
+	u.wideKeys = u.keysOfWideTransaction("load")
 	receiver := httptest.NewServer(&u.feed)
 	t.Cleanup(receiver.Close)
 	u.run("subscription", "create", "counts", "--kind", "counter", "--changes", "--url", receiver.URL)
@@ -83,9 +91,13 @@ func startFormat4(t *testing.T, program string) *format4 {
 func (u *format4) underLoad(step func()) {
 	u.t.Helper()
 	u.load()
+	stopWideLoad := u.startWideLoad()
+	defer stopWideLoad()
 	step()
 	u.stopLoad()
+	stopWideLoad()
 	u.check()
+	u.checkWideLoad()
 }
 
 // stall closes a gate, passes its path to start as JSON, and waits until some work has reached it.
@@ -110,36 +122,6 @@ func (u *format4) finishMap(id string) {
 	u.t.Helper()
 	u.require(os.Remove(filepath.Join(u.dir, "map-"+id)))
 	u.wantResult("letters/"+id, "ABCDEF")
-}
-
-// handOverTransaction kills all nodes while a turn is prepared. Another program must commit it, without a retry by the caller.
-func (u *format4) handOverTransaction(key, program string) {
-	u.t.Helper()
-	// From level 5 on, a transaction within one group prepares no turn.
-	groups := u.groupsByPartition()
-	groupOf := func(key string) uint64 { return groups[ring.Partition("pair", key, upgradePartitions)] }
-	for groupOf(key) == groupOf(key+"-next") {
-		key += "0"
-	}
-	var caller sync.WaitGroup
-	u.stall(key, func(gate string) {
-		caller.Go(func() { // the kill ends the call
-			_ = ask(u.ctx, http.MethodPost, u.p.Addresses()[0], "/v1/actors/pair/"+key+"/Both", json.RawMessage(gate), nil)
-		})
-	})
-	u.require(forEach(u.p.Nodes(), u.p.Kill))
-	caller.Wait()
-	u.require(os.Remove(filepath.Join(u.dir, key)))
-	u.p.cfg.Program = program
-	u.require(forEach(u.p.Nodes(), func(node string) error { return u.p.Start(u.ctx, node) }))
-	u.awaitNodes()
-	for _, actor := range []string{key, key + "-next"} {
-		var marks string
-		u.must("pair/"+actor+"/Marks", `""`, &marks)
-		if marks != "x" {
-			u.t.Errorf("pair/%s has %q, want one mark", actor, marks)
-		}
-	}
 }
 
 // repairTables damages the tables of a node, which another program must repair from their parity files.

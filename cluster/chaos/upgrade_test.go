@@ -191,24 +191,12 @@ func (u *upgrading) call(path, body string, into any) error {
 func (u *upgrading) callAs(number int64, path, body string, into any) error {
 	for attempt := int(number); ; attempt++ {
 		addresses := u.p.Addresses()
-		request, err := http.NewRequestWithContext(u.ctx, http.MethodPost,
-			"http://"+addresses[attempt%len(addresses)]+"/v1/actors/"+path, strings.NewReader(body))
-		if err != nil {
-			return err
+		status, text, err := u.post(addresses[attempt%len(addresses)], number, path, body)
+		if err == nil && status == http.StatusOK {
+			return json.Unmarshal(text, into)
 		}
-		request.Header.Set("Content-Type", "application/json")
-		request.Header.Set("Idempotency-Key", fmt.Sprintf("upgrade-%d", number))
-		response, err := http.DefaultClient.Do(request)
-		if err == nil {
-			var text []byte
-			text, err = io.ReadAll(response.Body)
-			_ = response.Body.Close() // it is read
-			if err == nil && response.StatusCode == http.StatusOK {
-				return json.Unmarshal(text, into)
-			}
-			if err == nil && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
-				return fmt.Errorf("%s: %s: %s", path, response.Status, text)
-			}
+		if err == nil && status < http.StatusInternalServerError && status != http.StatusTooManyRequests {
+			return fmt.Errorf("%s: status %d: %s", path, status, text)
 		}
 		select {
 		case <-u.ctx.Done():
@@ -216,6 +204,23 @@ func (u *upgrading) callAs(number int64, path, body string, into any) error {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
+}
+
+// post makes one attempt of callAs.
+func (u *upgrading) post(address string, number int64, path, body string) (status int, text []byte, err error) {
+	request, err := http.NewRequestWithContext(u.ctx, http.MethodPost, "http://"+address+"/v1/actors/"+path, strings.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Idempotency-Key", fmt.Sprintf("upgrade-%d", number))
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer response.Body.Close()
+	text, err = io.ReadAll(response.Body)
+	return response.StatusCode, text, err
 }
 
 func (u *upgrading) must(path, body string, into any) {

@@ -4,6 +4,7 @@ package main
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -23,10 +24,11 @@ import (
 type text = *wrapperspb.StringValue
 
 var (
-	// Both adds a mark to its actor and, in the same transaction, to the actor KEY-next. The request names a gate.
-	both   = actors.NewCommand[text, text]("pair", "Both")
-	second = actors.NewInternalCommand[text, text]("pair", "Second")
-	marks  = actors.NewQuery[text, text]("pair", "Marks")
+	// All appends the program's name to its actor and, in one transaction, to the others. The request has their keys, separated by
+	// spaces. It may end with a comma and a gate, at which the last actor waits.
+	all   = actors.NewCommand[text, text]("wide", "All")
+	each  = actors.NewInternalCommand[text, text]("wide", "Each")
+	names = actors.NewQuery[text, text]("wide", "Names")
 
 	// A run of letters maps "abcdef" to upper case. Its input names the gate of the fourth item.
 	letters = workflow.New[text, text]("letters")
@@ -46,18 +48,27 @@ func pass(ctx context.Context, gate string) error {
 	return ctx.Err()
 }
 
-func pair() *actors.Behavior {
-	return actors.Define("pair",
-		actors.On(both, func(tx *actors.Tx[text], gate text) (text, error) {
-			tx.State.Value += "x"
-			second.Send(tx, tx.Actor().Key+"-next", gate, actors.Atomic())
+func wide() *actors.Behavior {
+	name := filepath.Base(os.Args[0]) + " "
+	return actors.Define("wide",
+		actors.On(all, func(tx *actors.Tx[text], m text) (text, error) {
+			tx.State.Value += name
+			list, gate, _ := strings.Cut(m.Value, ",")
+			keys := strings.Fields(list)
+			for _, key := range keys[:len(keys)-1] {
+				each.Send(tx, key, wrapperspb.String(""), actors.Atomic())
+			}
+			each.Send(tx, keys[len(keys)-1], wrapperspb.String(gate), actors.Atomic())
 			return nil, nil
 		}),
-		actors.On(second, func(tx *actors.Tx[text], gate text) (text, error) {
-			tx.State.Value += "x"
+		actors.On(each, func(tx *actors.Tx[text], gate text) (text, error) {
+			tx.State.Value += name
+			if gate.Value == "" {
+				return nil, nil
+			}
 			return nil, pass(context.Background(), gate.Value)
 		}),
-		actors.Read(marks, func(v actors.View[text], _ text) (text, error) { return v.State, nil }))
+		actors.Read(names, func(v actors.View[text], _ text) (text, error) { return v.State, nil }))
 }
 
 func mapLetters(r *workflow.Run, gate text) (text, error) {
@@ -83,6 +94,6 @@ func toUpper(ctx context.Context, item text) (_ text, err error) {
 
 func main() {
 	policy := actors.TaskPolicy{Timeout: time.Hour, MaxAttempts: 100}
-	cmd.Main(pair(), workflow.Define(letters, mapLetters, actors.DoWith(upper, policy, toUpper)),
+	cmd.Main(wide(), workflow.Define(letters, mapLetters, actors.DoWith(upper, policy, toUpper)),
 		bank.Behavior(), counter.Behavior(), lock.Behavior(), register.Behavior(), sales.Order(sales.UpTo(500_00)), sales.Stock())
 }
