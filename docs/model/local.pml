@@ -1,6 +1,6 @@
 /*
  * A model of local transactions: two actors of one group, and two transactions that visit them in opposite orders.
- * See README.md and actors/replica/internal/master/local_transactions.go.
+ * See README.md and actors/replica/internal/master/segments.go.
  *
  * The transactions hold turns in memory, and build on uncommitted entries. Two masters fail at any step.
  */
