@@ -110,7 +110,8 @@ func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
 	calls := 0
 	var innerErr error
 	rep, err := wrappers[0](w, func() (rep proto.Message, _ error) {
-		if calls++; calls > 1 {
+		calls++
+		if calls > 1 {
 			return nil, errNextTwice
 		}
 		// If the function recovers from the handler's panic, the handler has still not finished.

@@ -60,7 +60,8 @@ func passReplies(turns []handledTurn) {
 		}
 		send := t.in.Atomic
 		if send.GetForward() {
-			forwarded, origin = t.effects.Reply, cmp.Or(t.origin, protocol.ActorTag(t.actor.id.Kind, t.actor.id.Key))
+			forwarded = t.effects.Reply
+			origin = cmp.Or(t.origin, protocol.ActorTag(t.actor.id.Kind, t.actor.id.Key))
 		}
 		if method := send.GetReplyTo(); method != "" {
 			t.effects.Sends = append(t.effects.Sends, &messages.Send{

@@ -88,8 +88,10 @@ func (d dealer) define(kind string, options ...actors.Option) *actors.Behavior {
 
 // The effects of a deal. The harmless ones neither fail nor start further transactions.
 var (
-	harmlessEffects = []string{"", "", "bucket", "event", "reply", "timer", "cancel", "task", "ballast", "long", "delete", "erase", "reject"}
-	dealEffects     = append([]string{"send", "relay", "errand", "timed", "filed", "fail"}, harmlessEffects...)
+	harmlessEffects = []string{
+		"", "", "bucket", "event", "reply", "timer", "cancel", "task", "ballast", "long", "delete", "erase", "reject",
+	}
+	dealEffects = append([]string{"send", "relay", "errand", "timed", "filed", "fail"}, harmlessEffects...)
 )
 
 func (d dealer) handle(tx purseTx, m deal) (purse, error) {
@@ -211,7 +213,8 @@ func randomDeal(r *rand.Rand, size int, effects []string) deal {
 	for _, m := range all {
 		// A transaction carries one forwarded reply at a time.
 		for _, part := range m.GetParts() {
-			part.Forwards = part.GetForwards() && (m.GetEffect() != "reply" || slices.IndexFunc(all, deal.GetForwards) == slices.Index(all, part))
+			isFirst := slices.IndexFunc(all, deal.GetForwards) == slices.Index(all, part)
+			part.Forwards = part.GetForwards() && (m.GetEffect() != "reply" || isFirst)
 		}
 	}
 	return all[0]

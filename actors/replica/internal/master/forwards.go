@@ -57,10 +57,13 @@ func (p *preparedTurn) takeForwarded(done *actors.Effects, reply *messages.Reply
 	t, next := p.turn, p.decision.answer
 	own := protocol.Forwards(p.act.ID.Kind, p.act.ID.Key, p.row.GetSends())
 	if own && (t.Delivery.GetReplyTo() != "" || t.Atomic.GetReplyTo() != "") {
-		done.Reply, t.replyLost = next.GetPayload(), next.GetReplyDropped() // it moves into a send
+		done.Reply = next.GetPayload() // it moves into a send
+		t.replyLost = next.GetReplyDropped()
 		return
 	}
-	reply.Payload, reply.Origin, reply.ReplyDropped = next.GetPayload(), next.GetOrigin(), next.GetReplyDropped()
+	reply.Payload = next.GetPayload()
+	reply.Origin = next.GetOrigin()
+	reply.ReplyDropped = next.GetReplyDropped()
 }
 
 // recordForwarded adds a forwarded reply to a turn that has its cause, and returns how many bytes that adds.
@@ -80,8 +83,8 @@ func recordForwarded(env *shared.Env, t *turn, e *messages.Turn, reply *messages
 		reply.Origin = 0
 	}
 	if reply.ReplyDropped {
-		// Clients of earlier releases look for a dropped reply only in a replayed answer.
-		reply.Replayed, reply.Message = true, "the command took effect; its forwarded "+errtext.ReplyErased.String()+" with the actor that gave it"
+		reply.Replayed = true // clients of earlier releases look for a dropped reply only in a replayed answer
+		reply.Message = "the command took effect; its forwarded "+errtext.ReplyErased.String()+" with the actor that gave it"
 	}
 	return causeOverhead
 }

@@ -89,7 +89,9 @@ func (ts *transactions) isBusy(s *messages.Send) bool {
 	if a == nil {
 		return false
 	}
-	if uncommitted := a.changed != nil && a.changed.entry != nil; uncommitted || a.running != nil || a.locked() || len(a.queue) > 0 {
+	uncommitted := a.changed != nil && a.changed.entry != nil
+	atWork := a.running != nil || a.locked() || len(a.queue) > 0
+	if uncommitted || atWork {
 		a.busyUntil = ts.env.Tick + uint64(busyFor/ts.env.Cfg.Limits.Tick)
 	}
 	return ts.env.Tick < a.busyUntil
@@ -98,7 +100,8 @@ func (ts *transactions) isBusy(s *messages.Send) bool {
 // overtaking returns a marked copy of an atomic send. Earlier turns share the original.
 func overtaking(s *messages.Send) *messages.Send {
 	return &messages.Send{
-		Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: s.GetPayload(), FromKind: s.GetFromKind(), FromKey: s.GetFromKey(),
-		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(), Forward: s.GetForward(), Overtakes: true,
+		Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: s.GetPayload(),
+		FromKind: s.GetFromKind(), FromKey: s.GetFromKey(), ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(),
+		Trace: s.GetTrace(), Forward: s.GetForward(), Overtakes: true,
 	}
 }

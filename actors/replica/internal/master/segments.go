@@ -34,7 +34,8 @@ const heldBytesMax = 512 << 10
 
 // hold takes step 1 for a prepared turn. It returns false if the segment ends with that turn.
 func (ts *transactions) hold(p *preparedTurn) bool {
-	t, next := p.turn, p.row.GetSends()[0]
+	t := p.turn
+	next := p.row.GetSends()[0]
 	p.segmentBytes = p.bytes + len(next.GetPayload()) // the receiver's turn repeats the payload
 	if t.Atomic.GetForward() {
 		p.segmentBytes += len(p.row.GetTurn().GetReply()) // an earlier turn repeats the reply
@@ -256,9 +257,10 @@ func (ts *transactions) openEntry(last *preparedTurn, commits bool) {
 		ts.makeWay(p.act, commits)
 	}
 	ts.pipeline.makeWayForOrigins()
-	// The entry must have room for the turns now.
+	// The entry must have room for the turns now. A single turn may overfill it, like any other.
 	b := ts.pipeline.open
-	if (last.held || last.turn.sender != nil) && len(b.entry.GetTurns()) > 0 && b.bytes+last.segmentBytes > ts.env.Cfg.Limits.EntryBytes {
+	several := last.held || last.turn.sender != nil
+	if several && len(b.entry.GetTurns()) > 0 && b.bytes+last.segmentBytes > ts.env.Cfg.Limits.EntryBytes {
 		ts.pipeline.closeOpen()
 	}
 	ts.pipeline.keepsOpen = true

@@ -23,7 +23,8 @@ func (r *Turn) hidesReply() bool {
 
 // checkForwarded checks the reply of a turn that has forwarded. next is the next actor's turn; nil if only a backup has it.
 func (l *Log) checkForwarded(r, next *Turn) {
-	sends, t := r.atomicSends(), r.Message
+	t := r.Message
+	sends := r.atomicSends()
 	if protocol.ForwardIn(sends) == nil || t.GetRejection() != nil || next == nil {
 		return
 	}
@@ -34,11 +35,13 @@ func (l *Log) checkForwarded(r, next *Turn) {
 	if r.forwarded == nil || !protocol.Forwards(r.Actor.Kind, r.Actor.Key, sends) {
 		return
 	}
-	got, lost := t.GetReply(), t.GetReplyLost()
+	got := t.GetReply()
+	lost := t.GetReplyLost()
 	switch cause := t.GetCause(); {
 	case cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo()) != "" && len(t.GetSends()) > 0:
 		back := t.GetSends()[len(t.GetSends())-1]
-		got, lost = back.GetPayload(), back.GetRejection() != nil
+		got = back.GetPayload()
+		lost = back.GetRejection() != nil
 	case cause.GetAtomic() != nil && t.GetRequest() == nil:
 		return // an earlier turn of its entry has the reply
 	}
@@ -50,6 +53,7 @@ func (l *Log) checkForwarded(r, next *Turn) {
 	case lost && len(l.erasedAt) == 0:
 		l.violate(forwardsReply, r, "has lost the reply of %s, although no actor was erased", r.forwarded.Place())
 	case !lost && !bytes.Equal(got, want):
-		l.violate(forwardsReply, r, "has a reply of %d bytes, which differs from the %d bytes of %s", len(got), len(want), r.forwarded.Place())
+		l.violate(forwardsReply, r, "has a reply of %d bytes, which differs from the %d bytes of %s",
+			len(got), len(want), r.forwarded.Place())
 	}
 }

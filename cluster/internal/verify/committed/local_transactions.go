@@ -87,7 +87,8 @@ func (l *Log) checkLocal(turns []*Turn) {
 		case !rejects && !includes(r.atomicSends(), sends[1:]):
 			l.violate(allOrNothing, r, "drops atomic sends of %s", sender.Place())
 		case !proto.Equal(r.Message.GetUnanswered(), nextID(sender.Message)):
-			l.violate(sendFollowsPrepare, r, "has the number {%v}, which does not follow that of %s", r.Message.GetUnanswered(), sender.Place())
+			l.violate(sendFollowsPrepare, r, "has the number {%v}, which does not follow that of %s",
+				r.Message.GetUnanswered(), sender.Place())
 		}
 		r.request = sends[0]
 		l.checkMayReject(r, sends[0])

@@ -205,7 +205,8 @@ func (r *Turn) run(b *actors.Behavior, before *consistency.ActorState, in actors
 	if r.hidesReply() {
 		t.Reply = nil
 	}
-	got.effects, got.atomic = outward(t, state, e.Atomic), e.Atomic
+	got.effects = outward(t, state, e.Atomic)
+	got.atomic = e.Atomic
 	return got, endCoroutine
 }
 

@@ -27,7 +27,8 @@ func (l *Log) checkRoute(r *Turn, made []*messages.Send) {
 		early := (r.request.GetOvertakes() && senderName(s) == r.Actor) ||
 			slices.ContainsFunc(logged[i+1:], func(behind *messages.Send) bool { return place(behind) >= 0 && place(behind) < place(s) })
 		if early && !s.GetOvertakes() {
-			l.violate(hasResultOfOrder, r, "lets %s of %s/%s run ahead of an earlier send, and reject", s.GetMethod(), s.GetKind(), s.GetKey())
+			l.violate(hasResultOfOrder, r, "lets %s of %s/%s run ahead of an earlier send, and reject",
+				s.GetMethod(), s.GetKind(), s.GetKey())
 		}
 	}
 }
