@@ -178,6 +178,9 @@ func (a *Activation) Command(in Input) (Effects, error) {
 		return Effects{Stale: true}, nil
 	}
 	effects, err := a.run(in)
+	if effects.Rejection != nil && a.host != nil && a.host.Request.Overtakes {
+		return Effects{}, invalidf("%s of %s has rejected ahead of an earlier send", in.Method.Name, a.id)
+	}
 	if err == nil && !effects.Deleted && in.Method.Name != messages.MethodUpgrade && !protocol.IsRelationMethod(in.Method.Name) {
 		a.postponeExpiry(&effects, in.Now)
 	}
@@ -237,9 +240,6 @@ func (a *Activation) finishCommand(m *Method, t *turn, state, rep proto.Message,
 		return Effects{}, a.rollBack(err)
 	}
 	if r := RejectionOf(err); r != nil {
-		if a.host != nil && a.host.Request.Overtakes {
-			return Effects{}, a.rollBack(invalidf("%s of %s has rejected ahead of an earlier send", m.Name, a.id))
-		}
 		if err := a.rollBack(nil); err != nil {
 			return Effects{}, err
 		}

@@ -134,7 +134,11 @@ func abortFor(code messages.Code) messages.Abort {
 
 // abortOfSend returns the abort after an error of the turn's next send.
 func (p *preparedTurn) abortOfSend(why messages.Abort, reason string) *messages.Rejection {
-	if p.row.GetSends()[0].GetOvertakes() && why != messages.Abort_ABORT_BUSY {
+	sends := p.row.GetSends()
+	ranEarly := sends[0].GetOvertakes() && why != messages.Abort_ABORT_BUSY
+	// The receiver's own sends may clash with those that an early actor has added.
+	mayClash := why == messages.Abort_ABORT_INVALID && slices.ContainsFunc(sends, (*messages.Send).GetOvertakes)
+	if ranEarly || mayClash {
 		return abortOf(messages.Abort_ABORT_OUT_OF_ORDER, "a command that ran early did not succeed")
 	}
 	return abortOf(why, reason)

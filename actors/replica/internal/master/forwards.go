@@ -26,6 +26,7 @@ func (rc *recorder) startForwarded(t *turn, reply *messages.Reply) {
 	if reply.Origin != 0 || len(reply.Payload) == 0 {
 		return
 	}
+	rc.pipeline.makeWayForOrigins()
 	id := t.actor()
 	reply.Origin = protocol.ActorTag(id.Kind, id.Key)
 	leaves := slices.ContainsFunc(t.Atomic.GetLocked(), func(earlier *messages.ActorName) bool {

@@ -67,6 +67,9 @@ func (ts *transactions) sendInCycle(p *preparedTurn) *turn {
 		if p.turn == own {
 			own = p.next // the same transaction has got further
 		}
+		if p.next == nil {
+			break // its segment is about to be logged
+		}
 		a := ts.active.pool.Get(p.next.actor())
 		if a == nil || !a.locked() {
 			return nil

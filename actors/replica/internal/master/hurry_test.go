@@ -170,3 +170,21 @@ func TestMasterKeepsSearchingForTheCyclesOfAllHurriedTurns(t *testing.T) {
 	f.transactions.passHurry()
 	wantExactly(t, "turns", len(f.transactions.hurried), 2)
 }
+
+// The send of b needs another master, so b has no next turn while its segment waits to be logged.
+func TestHurriedSegmentThatNeedsAnotherMasterIsLogged(t *testing.T) {
+	f := newLocalFixture(t)
+	admit := f.transactions.admit
+	f.transactions.admit = func(t *turn) {
+		if t.actor().Key == "c" {
+			f.ledger.redirect(t.req)
+			return
+		}
+		f.transactions.hurry(t.sender)
+		admit(t)
+	}
+	p := f.send(moveOf("a", "b c", 1))
+	f.passes()
+	f.deliverAll()
+	wantStatuses(t, "1", p)
+}

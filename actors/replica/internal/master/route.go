@@ -35,7 +35,8 @@ type stop struct {
 func (ts *transactions) route(t *turn, sends []*messages.Send) []*messages.Send {
 	added := len(sends) - len(t.Atomic.GetRest())
 	early := t.Atomic.GetOvertakes() // and so are the sends that its handler has added
-	if added == 0 || t.inOrder || (len(sends) == 1 && !early) || !ts.env.Writes(feature.WideSegments) {
+	mayReorder := len(sends) > 1 && !t.inOrder && ts.env.Writes(feature.WideSegments)
+	if added == 0 || (!early && !mayReorder) {
 		return sends
 	}
 	stops := make([]stop, len(sends))
