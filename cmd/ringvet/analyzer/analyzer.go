@@ -1,9 +1,9 @@
 // Package analyzer reports code that must not run in a turn: code that waits, starts goroutines,
 // changes shared variables, uses the network or files, reads the clock, uses its own randomness,
-// depends on the order of a map, keeps its Tx, or changes the state in a query.
+// depends on the order of a map, keeps its Tx, changes the state in a query, or does not return the results of Forward.
 //
-// A function runs in a turn if it is passed to actors.On, Read, Upgrade, OnActivate or
-// OnPassivate, if it computes a derived value, or if it takes a Tx, View, Turn or Reader, which exist only in a turn. Its own
+// A function runs in a turn if it is passed to actors.On, Read, Around, Upgrade, OnActivate or OnPassivate, if it
+// computes a derived value, or if it takes a Tx, View, Turn, Reader, Call or Next, which exist only in a turn. Its own
 // violations are reported where they occur. Violations in its callees are reported at
 // the call, with the call chain. The analyzer follows calls within a module, and has a list of
 // known functions of other modules. It does not follow calls through interfaces and function
@@ -13,7 +13,7 @@
 // so most rules of turns apply to them. The analyzer also reports defer, repeated step names,
 // endless loops, and ignored results of steps and of Continue.
 //
-// In a turn, a loop over a map is reported if it sends, emits, starts a task or run, draws from Tx.Rand, puts an entry
+// In a turn, a loop over a map is reported if it sends, forwards, emits, starts a task or run, draws from Tx.Rand, puts an entry
 // under another key, or appends to a message field that stays unsorted. In a workflow, it is reported if it starts a
 // step, waits, draws from Run.Rand, builds a string or an unsorted slice, adds floats, picks an entry, or stops early.
 // maps.Keys, maps.Values and maps.All count too. A signal's timeout is reported if it is a difference or max(d, 0), also
@@ -42,7 +42,8 @@ var Analyzer = &analysis.Analyzer{
 A turn is a transaction on one actor: it never waits, keeps only the actor's
 state, and gives the same result when it runs again. Ringvet reports
 goroutines, waiting, shared variables, network and files, clocks, randomness, map
-order, kept Tx values and changes made by queries, in handlers and in what they call.
+order, kept Tx values, changes made by queries, and results of Forward that are
+not returned. It checks handlers, functions of actors.Around, and what they call.
 
 A workflow's function runs again from the top after each wait. Ringvet reports
 the same there, and also defer, recover, repeated step names, endless loops,
@@ -85,6 +86,8 @@ type check struct {
 	literals map[ast.Node]bool
 	// flows caches what each function body does with its workflow run.
 	flows map[*ast.BlockStmt]flow
+	// forwarders caches whether each function body returns the results of a Forward.
+	forwarders map[*ast.BlockStmt]bool
 }
 
 type finding struct {
@@ -96,7 +99,10 @@ func run(pass *analysis.Pass) (any, error) {
 	if pass.Pkg.Path() == actorsPath {
 		return []analysis.Diagnostic(nil), nil // it implements turns
 	}
-	c := &check{Pass: pass, byFunc: map[*types.Func]*unit{}, literals: map[ast.Node]bool{}, flows: map[*ast.BlockStmt]flow{}}
+	c := &check{
+		Pass: pass, byFunc: map[*types.Func]*unit{}, literals: map[ast.Node]bool{},
+		flows: map[*ast.BlockStmt]flow{}, forwarders: map[*ast.BlockStmt]bool{},
+	}
 	if pass.Module != nil {
 		c.module = pass.Module.Path
 	}
@@ -110,6 +116,7 @@ func run(pass *analysis.Pass) (any, error) {
 	}
 	for _, u := range c.units {
 		c.examineReplay(u)
+		c.examineForwards(u)
 	}
 	c.propagate()
 	c.exportFacts()

@@ -224,6 +224,8 @@ func (c *check) change(u *unit, n analysis.Range, p place, how string) {
 		c.add(u, n, shared, "a change of "+p.name+how)
 	case readOnly:
 		c.add(u, n, queries, "a change of "+p.name+how)
+	case wrapped:
+		c.add(u, n, wrappedState, "a change of "+p.name+how)
 	case parameter:
 		if u.changes[p.index] == "" && !c.suppressed.at(n.Pos()) {
 			u.changes[p.index] = "at " + c.where(n.Pos())

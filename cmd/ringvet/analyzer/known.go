@@ -97,7 +97,8 @@ var starters = []string{
 // ordered lists the methods in package actors whose effects depend on the order of the calls. Tx
 // embeds turn, and Work is the former name of Task.
 var ordered = []string{
-	"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand",
+	"Command.Send", "Command.Forward", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go",
+	"turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand",
 }
 
 // isOrdered reports whether the effects of a function depend on the order of its calls.

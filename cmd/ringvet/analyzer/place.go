@@ -17,6 +17,8 @@ const (
 	global
 	// readOnly is the state of a query.
 	readOnly
+	// wrapped is the state in a function of actors.Around.
+	wrapped
 	// parameter is data that a parameter or the receiver refers to.
 	parameter
 )
@@ -84,7 +86,7 @@ func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 	}
 }
 
-// stateOf returns the place of tx.State or v.State.
+// stateOf returns the place of the State of a Tx, View or Call.
 func (c *check) stateOf(x *ast.SelectorExpr) (place, bool) {
 	named := namedOf(c.TypesInfo.TypeOf(x.X))
 	switch {
@@ -92,6 +94,8 @@ func (c *check) stateOf(x *ast.SelectorExpr) (place, bool) {
 		return place{}, false
 	case isActors(named.Obj(), "View"):
 		return place{storage: readOnly, name: types.ExprString(x)}, true
+	case isActors(named.Obj(), "Call"):
+		return place{storage: wrapped, name: types.ExprString(x)}, true
 	case isActors(named.Obj(), "Tx"):
 		return place{}, true
 	}

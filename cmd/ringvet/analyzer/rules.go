@@ -30,6 +30,8 @@ const (
 	keeping         ruleName = "keeping-the-tx"
 	order           ruleName = "map-order"
 	queries         ruleName = "queries"
+	wrappedState    ruleName = "queries/around"
+	forwarding      ruleName = "forward"
 	badSuppression  ruleName = "excuses"
 )
 
@@ -93,7 +95,8 @@ var turnRules = map[ruleName]rule{
 	},
 	calls: {
 		"two actors that call each other in their turns deadlock",
-		"send the request with Command.Send or Query.Send, and get the answer with actors.ReplyTo",
+		"send the request with Command.Send or Query.Send, and get the answer with actors.ReplyTo; " +
+			"to answer with another actor's reply, return Command.Forward",
 	},
 	taskContext: {
 		"only the function of a task has a task's context",
@@ -110,6 +113,14 @@ var turnRules = map[ruleName]rule{
 	queries: {
 		"a query only reads: it fails when it has changed the state",
 		"work on proto.Clone of it, or make it a command with actors.On",
+	},
+	wrappedState: {
+		"a function of actors.Around also wraps queries, which fail when they have changed the state",
+		"work on proto.Clone of it, or change it in a command's handler",
+	},
+	forwarding: {
+		"the receiver runs later, so the result is an empty placeholder, and the turn fails if it returns another reply",
+		"return the call directly; to answer with a reply of your own, use Command.Send with actors.Atomic",
 	},
 }
 

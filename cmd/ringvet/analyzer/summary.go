@@ -23,6 +23,13 @@ type summary struct {
 	Effect string
 	// Flow is what the function does with a workflow's run.
 	Flow flow
+	// Forwards is set if it may return the results of a Forward.
+	Forwards bool
+}
+
+// matters reports whether callers need to know the summary.
+func (s *summary) matters() bool {
+	return len(s.Violations) > 0 || len(s.Changes) > 0 || s.Effect != "" || s.Flow.matters() || s.Forwards
 }
 
 // A change is a write through a parameter.
@@ -65,7 +72,7 @@ func (c *check) summaryOf(fn *types.Func) *summary {
 }
 
 func (c *check) summaryOfUnit(u *unit) *summary {
-	sum := &summary{Module: c.module, Effect: u.effect, Flow: c.flowOf(u)}
+	sum := &summary{Module: c.module, Effect: u.effect, Flow: c.flowOf(u), Forwards: c.returnsForward(u, u.body)}
 	for _, i := range slices.Sorted(maps.Keys(u.changes)) {
 		sum.Changes = append(sum.Changes, change{i, u.changes[i]})
 	}
@@ -185,7 +192,7 @@ func (c *check) exportFacts() {
 		if u.fn == nil || c.inTest(u.node.Pos()) {
 			continue
 		}
-		if sum := c.summaryOfUnit(u); len(sum.Violations) > 0 || len(sum.Changes) > 0 || sum.Effect != "" || sum.Flow.matters() {
+		if sum := c.summaryOfUnit(u); sum.matters() {
 			c.ExportObjectFact(u.fn, sum)
 		}
 	}

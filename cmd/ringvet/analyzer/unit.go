@@ -144,7 +144,7 @@ func (c *check) findHandlers() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 			}
 			c.addServiceHandlers(call, declared)
 			callee := calleeOf(c.TypesInfo, call)
-			inTurns := isActors(callee, "On", "Read", "Upgrade", "OnActivate", "OnPassivate", "NewDerived")
+			inTurns := isActors(callee, "On", "Read", "Upgrade", "OnActivate", "OnPassivate", "Around", "NewDerived")
 			if !inTurns && !isWorkflow(callee, "Define", "KeepVersion") {
 				return true
 			}
@@ -212,10 +212,10 @@ func takesTurn(sig *types.Signature) bool {
 	return slices.ContainsFunc(inputs(sig), func(v *types.Var) bool { return carriesTurn(v.Type()) })
 }
 
-// isTurn reports whether a type is Tx, View, Turn or Reader.
+// isTurn reports whether a type exists only in a turn.
 func isTurn(t types.Type) bool {
 	named := namedOf(t)
-	return named != nil && isActors(named.Obj(), "Tx", "View", "Turn", "Reader")
+	return named != nil && isActors(named.Obj(), "Tx", "View", "Turn", "Reader", "Call", "Next")
 }
 
 // carriesTurn reports whether a type is a turn, or a struct with a turn as a field.

@@ -32,3 +32,8 @@ func Pure(n uint64) string { return fmt.Sprint(n) }
 
 // In a turn of another package, what is wrong is said there.
 func Own(tx *actors.Tx[*pb.Room]) { tx.State.Posts = uint64(time.Now().Unix()) } // want `time.Now in a turn: .*#clock`
+
+// Relay answers with another room's reply.
+func Relay(tx actors.Turn, who string) (*pb.PostReply, error) {
+	return Post.Forward(tx, who, &pb.PostRequest{})
+}
