@@ -42,6 +42,7 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 			report.Incomplete = append(report.Incomplete, fmt.Sprintf("the log of group %d was not read: %v", c.GetPartition(), err))
 			continue
 		}
+		start.Group = c.GetPartition()
 		starts[c] = start
 		completeSince = max(completeSince, start.Time)
 	}

@@ -19,7 +19,7 @@ const PartsPath = "/v1/recover/transactions"
 type Part struct {
 	Index uint64 `json:"index"`
 	Time  int64  `json:"time"`
-	// ID is that of apitypes.TransactionView. The decision of the first actor has none.
+	// ID is that of apitypes.TransactionView. The decision of the first actor has one only if its entry has the second actor's too.
 	ID string `json:"id,omitempty"`
 	// Actors are those of apitypes.TransactionView. Place is the position of the turn's own actor.
 	Actors []string `json:"actors"`
@@ -28,7 +28,7 @@ type Part struct {
 	Prepared bool `json:"prepared,omitempty"`
 	Decides  bool `json:"decides,omitempty"`
 	Rejected bool `json:"rejected,omitempty"`
-	// After is the index of messages.Turn.After.
+	// After is the index of messages.Turn.After. It is 0 within a segment, whose turns a recovery keeps or loses together.
 	After uint64 `json:"after,omitempty"`
 	// Session, Number and LowWater identify the atomic send that caused the turn.
 	Session  []byte `json:"session,omitempty"`
@@ -91,9 +91,16 @@ func (p *PartPage) add(index uint64, e *messages.Entry) {
 			part.Session = id.GetClient()
 			part.Number = id.GetSequence()
 			part.LowWater = id.GetLowWater()
+		} else if n := len(p.Parts); part.Decides && n > 0 && p.Parts[n-1].answers(&part) {
+			part.ID = p.Parts[n-1].ID // both prepared turns may have left the log
 		}
 		p.Parts = append(p.Parts, part)
 	}
+}
+
+// answers reports whether a part is the second actor's decision, in the entry of the first actor's.
+func (p *Part) answers(first *Part) bool {
+	return p.Index == first.Index && p.Decides && p.Place == 1 && p.Actors[0] == first.Actors[0]
 }
 
 // DecodeEntry decodes a log entry. It returns nil if the entry has no turns that took effect.

@@ -50,7 +50,8 @@ func WithoutTopics(all []SplitTransaction) []SplitTransaction {
 // SplitFinder joins the parts of transactions from the logs of all groups.
 //
 // A part that is in no log may only be older than the log. But each part names an entry of the previous or the next
-// actor. If that actor's log starts early enough and lacks the part, the part is lost.
+// actor. If that actor's log starts early enough and lacks the part, the part is lost. Within a segment, the parts share
+// their entries, so only those at its ends name one.
 type SplitFinder struct {
 	byID map[string]*transaction
 	// locked maps actors to the transactions of their undecided turns.
@@ -78,6 +79,8 @@ type participant struct {
 	prepared, committed bool
 	// reached is an index that the actor's log had during the transaction; 0: unknown.
 	reached uint64
+	// behind are the actors that had taken their steps by then.
+	behind []string
 	// later are the actors that its prepared turn sends to, in order.
 	later []string
 }
@@ -116,11 +119,17 @@ func (f *SplitFinder) Add(p *Part) {
 	}
 	switch {
 	case p.Decides && len(own.later) > 0:
-		next := t.participants[own.later[0]]
-		next.reached = max(next.reached, p.After)
+		t.participants[own.later[0]].reach(p.After, own.later[1:])
 	case !p.Decides && p.Place > 0:
-		previous := t.participants[p.Actors[p.Place-1]]
-		previous.reached = max(previous.reached, p.After)
+		t.participants[p.Actors[p.Place-1]].reach(p.After, p.Actors[:p.Place-1])
+	}
+}
+
+// reach takes the entry that a neighbor's part names, if any.
+func (p *participant) reach(index uint64, behind []string) {
+	if index > 0 {
+		p.reached = max(p.reached, index)
+		p.behind = append(p.behind, behind...)
 	}
 }
 
@@ -145,6 +154,8 @@ func (f *SplitFinder) transaction(p *Part) *transaction {
 
 // LogStart is the oldest entry of a log.
 type LogStart struct {
+	// Group is the log's group; 0: unknown.
+	Group uint64
 	Index uint64
 	// Time is 0 if the log was never cut.
 	Time int64
@@ -178,9 +189,8 @@ func (f *SplitFinder) classify(t *transaction, logOf RecoveredLog) (s SplitTrans
 	for _, actor := range slices.Sorted(maps.Keys(t.participants)) {
 		p := t.participants[actor]
 		start, recovered := logOf(actor)
-		beforeLog := !p.prepared && p.reached > 0 && p.reached < max(start.Index, f.unmatched[actor])
 		switch {
-		case p.committed || beforeLog || f.completes(t, actor) || (!recovered && t.committed != nil):
+		case p.committed || (!p.prepared && f.beforeLog(t, actor, logOf)) || f.completes(t, actor) || (!recovered && t.committed != nil):
 			s.Kept = append(s.Kept, actor)
 			continue
 		case !recovered || p.prepared || t.awaits(actor) || start.Time > t.time-partsApart:
@@ -195,6 +205,21 @@ func (f *SplitFinder) classify(t *transaction, logOf RecoveredLog) (s SplitTrans
 		}
 	}
 	return s, split
+}
+
+// beforeLog reports whether an actor took its step before the start of its log. No part names an entry of an actor within a
+// segment, but that of another actor in the same log is as good if it is not older.
+func (f *SplitFinder) beforeLog(t *transaction, actor string, logOf RecoveredLog) bool {
+	start, _ := logOf(actor)
+	for name, p := range t.participants {
+		if p.prepared || p.reached == 0 || p.reached >= max(start.Index, f.unmatched[name]) {
+			continue
+		}
+		if other, _ := logOf(name); name == actor || (start.Group > 0 && other == start && slices.Contains(p.behind, actor)) {
+			return true
+		}
+	}
+	return false
 }
 
 // completes reports whether an actor will get the decision. A first actor that still waits repeats its send, so the
