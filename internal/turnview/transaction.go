@@ -12,10 +12,8 @@ import (
 )
 
 // The log has up to two turns for an actor's part in an attempt of a transaction: the prepared turn and its decision. A
-// history shows the decision with apitypes.LoggedTurn.Preparation, or the prepared turn while it has none.
-
-// LostConflict reports whether a turn only ends an attempt of a transaction that runs again, as after a conflict. Histories omit it.
-func LostConflict(t *messages.Turn) bool { return protocol.RunsAgain(t.GetRejection()) }
+// history shows the decision with apitypes.LoggedTurn.Preparation, or the prepared turn while it has none. It omits the attempts for which
+// protocol.RunsAgain is true.
 
 // transactionOf describes the transaction of a turn; nil if it has none. prepared may be nil.
 func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.TransactionView {
@@ -26,10 +24,7 @@ func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.
 	}
 	v := &apitypes.TransactionView{}
 	earlier := uint64(len(cause.GetLocked()))
-	later := prepared.GetSends()
-	if local != nil {
-		later = local.GetSends()
-	}
+	later := laterSends(t, prepared)
 	switch {
 	case isLocal(t):
 		v.ID = transactionID(&messages.RequestID{Sequence: local.GetTransaction()}, 0)
@@ -56,20 +51,12 @@ func isLocal(t *messages.Turn) bool {
 	return t.GetLocal() != nil && (t.GetCause().GetAtomic() == nil || protocol.RequestOf(t) == nil)
 }
 
-// hasOwnReply reports whether the log has the reply of a turn that has succeeded. It has a forwarded reply only where that is
-// needed, and then in place of the replies of the actors in between.
-func hasOwnReply(t *messages.Turn, prepared *messages.PreparedTurn) bool {
-	later, cause := prepared.GetSends(), t.GetCause().GetAtomic()
-	if t.GetLocal() != nil {
-		later = t.GetLocal().GetSends()
+// laterSends returns the atomic sends that follow a turn. prepared may be nil.
+func laterSends(t *messages.Turn, prepared *messages.PreparedTurn) []*messages.Send {
+	if local := t.GetLocal(); local != nil {
+		return local.GetSends()
 	}
-	switch {
-	case protocol.ForwardIn(later) == nil || cause.GetReplyTo() != "":
-		return true
-	case protocol.Forwards(t.GetKind(), t.GetKey(), later):
-		return !t.GetReplyLost() && (cause == nil || t.GetRequest() != nil)
-	}
-	return t.GetReplyOrigin() == 0 && !t.GetReplyLost()
+	return prepared.GetSends()
 }
 
 // transactionID abbreviates the number of a transaction's first atomic send. send has the given place among the sends.

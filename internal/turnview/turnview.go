@@ -3,7 +3,6 @@
 package turnview
 
 import (
-	"cmp"
 	"encoding/hex"
 	"fmt"
 
@@ -97,32 +96,12 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	case t.GetRejection() != nil:
 		v.Result = "rejected"
 		v.Message = t.GetRejection().GetMessage()
+	case lostReply(t.Turn):
+		v.Message = "the forwarded reply was erased before it arrived"
 	default:
-		if reply := k.Replies[t.GetMethod()]; reply != nil && hasOwnReply(t.Turn, t.Preparation) {
-			v.Reply = apitypes.ContentOf("", reply.New().Interface(), replyOf(t.Turn)).JSON
+		if reply, logged := replyOf(t.Turn, t.Preparation); logged && k.Replies[t.GetMethod()] != nil {
+			v.Reply = apitypes.ContentOf("", k.Replies[t.GetMethod()].New().Interface(), reply).JSON
 		}
 	}
 	return v
-}
-
-// stepEnded is the command of a workflow that takes the replies to its calls.
-const stepEnded = "StepEnded"
-
-// replyOf returns the reply of a turn that has succeeded. If the sender has asked for it, the turn's last send has it.
-// Earlier releases did not log that request, so only the calls of workflows can be recognized in their turns.
-func replyOf(t *messages.Turn) []byte {
-	sends := t.GetSends()
-	cause := t.GetCause()
-	replyTo := cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo())
-	reply := protocol.ReplyOf(t)
-	if replyTo != "" {
-		reply = nil // it may be a forwarded one that only passes
-	}
-	if len(reply) > 0 || len(sends) == 0 || (replyTo == "" && cause.GetDelivery() == nil) {
-		return reply
-	}
-	if last := sends[len(sends)-1]; last.GetMethod() == cmp.Or(replyTo, stepEnded) {
-		return last.GetPayload()
-	}
-	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -162,7 +163,7 @@ func (h *historyReader) add(t apitypes.LoggedTurn) {
 		return
 	}
 	h.decided = h.decided || t.GetDecides() || t.GetPrepared() != nil
-	if h.page.Next > 0 || turnview.LostConflict(t.Turn) {
+	if h.page.Next > 0 || protocol.RunsAgain(t.GetRejection()) {
 		return
 	}
 	h.page.Turns = append(h.page.Turns, t)

@@ -58,9 +58,11 @@ func TestHistoryHasOneTurnPerTransaction(t *testing.T) {
 		{abort(messages.Abort_ABORT_CONFLICT, false)},
 		{commit, prepare("c")},
 		{abort(messages.Abort_ABORT_CONFLICT, true), prepare("c")},
+		{abort(messages.Abort_ABORT_OUT_OF_ORDER, true), prepare("c")},
 		{commit, prepare("d")},
 		{abort(messages.Abort_ABORT_FAILED, true), prepare("e")},
 		{abort(messages.Abort_ABORT_CONFLICT, false)},
+		{abort(messages.Abort_ABORT_OUT_OF_ORDER, false)},
 	}
 	want := []string{
 		"Pay by teller: prepared (waits for account/e) [account/a account/e]",

@@ -45,8 +45,9 @@ func historyCommand(env *cli.Env) *cobra.Command {
 sender, result and duration. They come from the log of the actor's group. The
 end of the output says how far back that log reaches. Queries and failed calls
 leave no entry in the log. A transaction is one turn of each of its actors,
-with the same ID; attempts that had to start again because of a conflict with
-another transaction are not shown.
+with the same ID; attempts that had to start again, as after a conflict with
+another transaction, are not shown. A turn that has called Forward names the
+actor whose reply became its own.
 
 With --since, --until or --from, the turns come from the archive of the log,
 which reaches further back and lacks the last seconds.`,
@@ -230,7 +231,11 @@ func transactionCell(t *apitypes.TransactionView) string {
 	for _, actor := range t.Actors {
 		names = append(names, valueCell(actor))
 	}
-	return cmp.Or(t.ID, "?") + ": " + strings.Join(names, ", ")
+	text := cmp.Or(t.ID, "?") + ": " + strings.Join(names, ", ")
+	if t.ForwardedTo != "" {
+		text += "; forwarded to " + valueCell(t.ForwardedTo)
+	}
+	return text
 }
 
 // numberCell leaves out 0, which stands for an absent or unknown number.

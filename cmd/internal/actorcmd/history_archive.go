@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -56,7 +57,7 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 			logged.Preparation = undecided.GetPrepared()
 			undecided = nil
 		}
-		if (h.before > 0 && t.Index >= h.before) || turnview.LostConflict(t.Turn) {
+		if (h.before > 0 && t.Index >= h.before) || protocol.RunsAgain(t.GetRejection()) {
 			return nil
 		}
 		page = append(page, archivedTurn{logged, turnview.State{Data: before.GetState(), Exists: before != nil, Known: true}})

@@ -170,7 +170,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     }
     if (method === "history") {
       const turns = Array.from({ length: 12 }, (_, i) => ({ index: 900 - i, term: 3, time: new Date(Date.now() - i * 5300).toISOString(), cause: i % 4 ? "call" : "timer", method: "Add", caller: "10.0.0.7", result: i === 3 ? "rejected" : "ok", message: i === 3 ? "the balance is too low" : "", duration_ms: 0.21 + i / 10, reply: { value: String(40 - i) }, version: 40 - i, events: i % 3, sends: 0, changes: i === 3 ? [] : [{ action: "changed", path: "value", before: String(39 - i), after: String(40 - i) }], state: { value: String(40 - i) } }));
-      const transaction = { id: "5be1c07a93d4", actors: [`${kind}/${key}`, "account/bob"] };
+      const transaction = { id: "5be1c07a93d4", actors: [`${kind}/${key}`, "account/bob"], forwarded_to: "account/bob" };
       if (key === "bob") turns.unshift({ index: 900, term: 3, time: iso(), cause: "call", method: "Pay", result: "prepared", message: "waits for account/bob", transaction });
       return answer(res, 200, { turns, log_begins: { index: 812, time: new Date(Date.now() - 7e5).toISOString() } });
     }

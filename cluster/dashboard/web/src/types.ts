@@ -390,7 +390,7 @@ export interface Turn {
   tasks?: number;
   interactions?: string[];
   repair?: string;
-  transaction?: { id?: string; actors: string[] };
+  transaction?: { id?: string; actors: string[]; forwarded_to?: string };
   changes?: TurnChange[];
   more_changes?: number;
   state?: unknown;

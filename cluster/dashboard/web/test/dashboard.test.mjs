@@ -58,6 +58,14 @@ test("follow an actor's watch, its topic and a subscriber", { skip }, async () =
   await page.close();
 });
 
+test("a turn that has forwarded links to the receiver", { skip }, async () => {
+  const { page, errors } = await open(browser, `${mock.origins[0]}/actors/counter/bob`);
+  const forwarded = page.getByRole("region", { name: "Recent turns" }).getByText("forwarded to");
+  assert.equal(await forwarded.getByRole("link", { name: "account/bob" }).getAttribute("href"), "/actors/account/bob");
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
 test("keyboard: select a partition, drain a node after a confirmation", { skip }, async () => {
   const { page } = await open(browser, `${mock.origins[0]}/ring`);
   const ring = page.getByRole("slider", { name: "Partition" });

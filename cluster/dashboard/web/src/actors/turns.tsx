@@ -53,6 +53,7 @@ function Changes({ path, turn, position }: { path: string; turn: Turn; position:
           transaction <code>{turn.transaction.id}</code> {turn.transaction.actors.map((id) => <ActorLink key={id} id={id} />)}
         </div>
       )}
+      {turn.transaction?.forwarded_to && <div class="transaction">forwarded to <ActorLink id={turn.transaction.forwarded_to} /></div>}
       {turn.interactions && <div class="interactions">{turn.interactions.join(", ")}</div>}
       {turn.changes && (
         <ul class="changes">
