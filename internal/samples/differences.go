@@ -92,7 +92,8 @@ func (p *Program) effectsOf(s *messages.TurnSample, r *messages.TurnResult, stat
 	method, _ := b.Method(s.GetMethod())
 	l := &effectList{counts: map[string]int{}}
 	l.add(schema.Effect{Path: statePath, Type: b.State(), Message: state})
-	l.add(schema.Effect{Path: "reply", Type: method.Reply, Message: r.GetReply()})
+	atomicSends := ownAtomicSends(s, r)
+	l.add(replyEffect(method.Reply, r.GetReply(), protocol.ForwardIn(atomicSends)))
 	l.add(schema.Effect{Path: "rejection", Message: []byte(r.GetRejection().GetMessage())})
 	for _, w := range r.GetBuckets() {
 		e := schema.Effect{Path: fmt.Sprintf("%s.%s[%q]", bucketsPath, w.GetBucket(), w.GetKey()), Target: Deletion}
@@ -103,7 +104,7 @@ func (p *Program) effectsOf(s *messages.TurnSample, r *messages.TurnResult, stat
 		}
 		l.add(e)
 	}
-	for _, send := range r.GetAtomicSends() {
+	for _, send := range atomicSends {
 		l.addOrdered(p.sendEffect(atomicPath, send))
 	}
 	for _, send := range r.GetSends() {
@@ -136,9 +137,25 @@ func (p *Program) effectsOf(s *messages.TurnSample, r *messages.TurnResult, stat
 	return l
 }
 
+// ownAtomicSends omits the sends of earlier actors, which a turn only passes on. Their order and marks are the master's choice.
+func ownAtomicSends(s *messages.TurnSample, r *messages.TurnResult) []*messages.Send {
+	sends := r.GetAtomicSends()
+	return sends[:max(len(sends)-len(s.GetAtomic().GetRest()), 0)]
+}
+
+// replyEffect describes a turn's reply. forward is nil unless the turn answers with the reply to that send.
+func replyEffect(t protoreflect.MessageType, reply []byte, forward *messages.Send) schema.Effect {
+	if forward == nil {
+		return schema.Effect{Path: "reply", Type: t, Message: reply}
+	}
+	target := fmt.Sprintf("that of %s.%s at %q", forward.GetKind(), forward.GetMethod(), forward.GetKey())
+	return schema.Effect{Path: "reply", Target: target}
+}
+
 func (p *Program) sendEffect(part string, s *messages.Send) schema.Effect {
 	options := proto.CloneOf(s)
 	options.Payload = nil
+	options.Forward = false // it changes only the reply, and no data
 	return schema.Effect{
 		Path: part + "." + s.GetKind() + "." + s.GetMethod(), Target: "to " + strconv.Quote(s.GetKey()),
 		Type: p.request(s.GetKind(), s.GetMethod()), Message: s.GetPayload(), Options: options,
