@@ -70,7 +70,7 @@ func (s *Set) Add(row *rows.Parsed) {
 	}
 }
 
-// AddReply is Add for the rows that only [Set.Forwarded] needs.
+// AddReply is Add for the rows that only [Set.Settle] needs.
 func (s *Set) AddReply(row *messages.Row, parsed *rows.Parsed) {
 	if parsed.Sort != "reply" || !protocol.IsAtomicSession(parsed.Client) {
 		return
@@ -83,10 +83,25 @@ func (s *Set) AddReply(row *messages.Row, parsed *rows.Parsed) {
 	s.replies[string(row.GetKey())] = slices.Clone(row.GetValue())
 }
 
-// Forwarded returns the answer with the reply that a committed turn waits for.
-func (s *Set) Forwarded(p *messages.PreparedTurn) *messages.Answer {
-	// An earlier restore has put the reply into the turn itself.
-	for protocol.ForwardIn(p.GetSends()) != nil && !p.GetCommitted() {
+// Settle reports whether the transaction of a prepared turn is committed. If so, it marks the turn, and gives it the reply that it
+// has forwarded, so that it needs no other rows. p must not be a value that the set has kept.
+func (s *Set) Settle(p *messages.PreparedTurn) bool {
+	if !s.Committed(p) {
+		return false
+	}
+	if t := p.GetTurn(); protocol.Forwards(t.GetKind(), t.GetKey(), p.GetSends()) && !p.GetCommitted() {
+		a := s.forwarded(p)
+		t.Reply = a.GetReply()
+		t.ReplyOrigin = a.GetOrigin()
+		t.ReplyLost = a.GetReplyDropped()
+	}
+	p.Committed = true
+	return true
+}
+
+// forwarded returns the answer with the reply that a turn of a committed transaction waits for.
+func (s *Set) forwarded(p *messages.PreparedTurn) *messages.Answer {
+	for protocol.ForwardIn(p.GetSends()) != nil {
 		next := sendOf(p.GetRequest())
 		if a := s.answered[next]; a != nil {
 			a = proto.CloneOf(a)
@@ -99,8 +114,8 @@ func (s *Set) Forwarded(p *messages.PreparedTurn) *messages.Answer {
 		p = s.preparedBy[next]
 	}
 	t := p.GetTurn()
-	if p.GetCommitted() {
-		return &messages.Answer{Reply: t.GetReply(), Origin: t.GetReplyOrigin(), ReplyDropped: t.GetReplyLost()}
+	if len(t.GetReply()) == 0 {
+		return nil // an empty reply has no origin, so no erasure removes it
 	}
 	return &messages.Answer{Reply: t.GetReply(), Origin: protocol.ActorTag(t.GetKind(), t.GetKey())}
 }

@@ -190,7 +190,7 @@ func (c *conversion) indexEntry(row *messages.Row, p *rows.Parsed) error {
 // reply copies a large reply to all partitions that get its session.
 func (c *conversion) reply(row *messages.Row, p *rows.Parsed) error {
 	if protocol.IsAtomicSession(p.Client) {
-		return nil
+		return nil // a prepared turn that waits for it gets a copy
 	}
 	for _, t := range c.near {
 		if err := t.add(row); err != nil {

@@ -4,7 +4,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,15 +29,11 @@ func (s *Survey) committedCauses() map[sendID]bool {
 // prepared keeps the turn of a committed transaction, without the numbers of old streams and sessions.
 func (c *conversion) prepared(row *messages.Row, p *rows.Parsed) error {
 	prepared, _ := p.Value.(*messages.PreparedTurn)
-	if !c.survey.decisions.Committed(prepared) {
+	if !c.survey.decisions.Settle(prepared) {
 		return nil
 	}
+	prepared.Request = nil
 	turn := prepared.GetTurn()
-	if protocol.Forwards(p.Kind, p.Key, prepared.GetSends()) {
-		a := c.survey.decisions.Forwarded(prepared)
-		turn.Reply, turn.ReplyOrigin, turn.ReplyLost = a.GetReply(), a.GetOrigin(), a.GetReplyDropped()
-	}
-	prepared.Committed, prepared.Request = true, nil
 	if turn.GetCause() != nil { // the rest of the cause says where the reply goes
 		turn.Request = nil
 	}

@@ -2,6 +2,7 @@ package repartition
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -88,6 +89,57 @@ func TestTransactionsEnd(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The actor u1 has sent to u2, and forwarded to u3, which has committed. The conversion also verifies the backups.
+func TestForwardedReplyMovesIntoItsTurn(t *testing.T) {
+	const origin, digest = 7, 9
+	large := []byte(strings.Repeat("large", 2000))
+	for name, test := range map[string]struct {
+		answer *messages.Answer
+		want   *messages.Turn
+	}{
+		"inline": {&messages.Answer{Reply: []byte("small"), Origin: origin}, &messages.Turn{Reply: []byte("small"), ReplyOrigin: origin}},
+		"large":  {&messages.Answer{ReplyApart: true, Digest: digest, Origin: origin}, &messages.Turn{Reply: large, ReplyOrigin: origin}},
+		"lost":   {&messages.Answer{Erased: true, ReplyDropped: true}, &messages.Turn{ReplyLost: true}},
+	} {
+		m := newMemory(6)
+		forward := []*messages.Send{{Kind: "user", Key: "u3", FromKind: "user", FromKey: "u1", Forward: true}}
+		prepare := func(i int, turn *messages.Turn, sends []*messages.Send) {
+			id := actor(i)
+			turn.Kind, turn.Key = id.Kind, id.Key
+			m.put(m.of(id), rows.Key(0, protocol.PreparedKey(id.Kind, id.Key)), &messages.PreparedTurn{
+				Turn: turn, Sends: sends, Request: &messages.RequestID{Client: atomicSession, Sequence: uint64(i)},
+			})
+		}
+		prepare(1, &messages.Turn{}, append([]*messages.Send{{Kind: "user", Key: "u2"}}, forward...))
+		prepare(2, &messages.Turn{
+			Reply: []byte("own"), Request: &messages.RequestID{Client: atomicSession, Sequence: 1},
+			Cause: &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}},
+		}, forward)
+		last := m.of(actor(3))
+		test.answer.Sequence = 2
+		m.put(last, rows.SessionKey(0, string(atomicSession)), &messages.SessionRow{Answers: []*messages.Answer{test.answer}})
+		if test.answer.GetReplyApart() {
+			m.rows[last] = append(m.rows[last], &messages.Row{Key: protocol.ReplyKey(string(atomicSession), 2, digest), Value: large})
+		}
+		test.want.Kind, test.want.Key = "user", "u1"
+
+		once, _ := m.convert(t, 4)
+		twice, _ := once.convert(t, 9)
+		for _, out := range []*memory{once, twice} {
+			turns := map[string]*messages.Turn{}
+			out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+				turns[row.Key] = row.Value.(*messages.PreparedTurn).GetTurn()
+			})
+			if !proto.Equal(turns["u1"], test.want) || string(turns["u2"].GetReply()) != "own" {
+				t.Errorf("%s, in %d partitions: got %.300v", name, out.count, turns)
+			}
+			out.each("reply", func(p uint64, _ *messages.Row, _ *rows.Parsed) {
+				t.Errorf("%s: partition %d has a reply without a session", name, p)
+			})
+		}
+	}
 }
 
 func TestPreparedResultKeepsItsTask(t *testing.T) {

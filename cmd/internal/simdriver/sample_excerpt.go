@@ -112,7 +112,7 @@ func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.Ac
 			return
 		}
 		if prepared, ok := p.Value.(*messages.PreparedTurn); ok { // the excerpt may lack the other actors
-			prepared.Committed = e.decisions.Committed(prepared)
+			e.decisions.Settle(prepared)
 			row = &messages.Row{Key: row.GetKey(), Value: rows.PutMessage(nil, prepared).Value}
 		}
 		id := actors.ActorID{Kind: kind, Key: key}

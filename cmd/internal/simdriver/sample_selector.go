@@ -41,8 +41,9 @@ func newSelector(kinds served, size int) *selector {
 	return &selector{served: kinds, size: size, classes: map[class][]candidate{}}
 }
 
-func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
+func (s *selector) add(_ uint64, row *messages.Row, p *rows.Parsed) {
 	s.decisions.Add(p)
+	s.decisions.AddReply(row, p)
 	kind, key := owner(p)
 	if p.Sort == "actor" && !actors.ReservedKind(kind) {
 		s.total++

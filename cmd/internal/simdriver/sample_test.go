@@ -174,3 +174,28 @@ func TestSampleHasOnlyCommittedTransactions(t *testing.T) {
 		t.Errorf("got %v", has)
 	}
 }
+
+// The sample has no sessions, so the turn that waits for a forwarded reply must have it.
+func TestSampleKeepsAForwardedReply(t *testing.T) {
+	const digest = 9
+	m := shop(1)
+	session := protocol.AtomicSession(1, backupPartitions, 0)
+	m.put(actors.ActorID{Kind: "order", Key: "o0"}, rows.Key(0, protocol.PreparedKey("order", "o0")), encoded(&messages.PreparedTurn{
+		Turn: &messages.Turn{Kind: "order", Key: "o0"}, Request: &messages.RequestID{Client: session, Sequence: 1},
+		Sends: []*messages.Send{{Kind: "payment", Key: "o0", FromKind: "order", FromKey: "o0", Forward: true}},
+	}))
+	receiver := actors.ActorID{Kind: "payment", Key: "o0"}
+	m.put(receiver, rows.SessionKey(0, string(session)),
+		encoded(&messages.SessionRow{Answers: []*messages.Answer{{Sequence: 1, Digest: digest, ReplyApart: true, Origin: 7}}}))
+	m.put(receiver, rows.Key(0, protocol.ReplyKey(string(session), 1, digest)), []byte("paid"))
+	s, _ := take(t, m, 100)
+	var got []byte
+	err := eachRow(t.Context(), s, func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+		if p, ok := row.Value.(*messages.PreparedTurn); ok {
+			got = p.GetTurn().GetReply()
+		}
+	}, nil)
+	if err != nil || string(got) != "paid" {
+		t.Errorf("got the reply %q, %v; want the receiver's", got, err)
+	}
+}
