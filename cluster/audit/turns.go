@@ -101,10 +101,11 @@ func (g *group) partitionOf(t *messages.Turn) uint64 { return g.partition + uint
 // request records the entry of a request with an ID. A request that is repeated after its
 // session expired runs again, as documented.
 func (g *group) request(t *messages.Turn, e *replica.ShelvedEntry) {
-	if t.GetRequest() == nil {
+	numbered := protocol.RequestOf(t)
+	if numbered == nil {
 		return
 	}
-	id := request{g.partitionOf(t), string(t.GetRequest().GetClient()), t.GetRequest().GetSequence()}
+	id := request{g.partitionOf(t), string(numbered.GetClient()), numbered.GetSequence()}
 	first, twice := g.ledger.requests[id]
 	if twice && (isStream(id.client) || e.Effects.GetTime()-first.time < g.ttl) {
 		g.report.violate("partition %d: TWICE: request %d of %x to %s/%s %s took effect in entry %d and in entry %d",
