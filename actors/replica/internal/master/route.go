@@ -46,7 +46,7 @@ func (ts *transactions) route(t *turn, sends []*messages.Send) []*messages.Send 
 			stops[i].group = ring.GroupOf(ts.env.Table(), p)
 		}
 	}
-	ts.rank(stops)
+	ts.rank(t, stops)
 	slices.SortStableFunc(stops, func(a, b stop) int { return cmp.Compare(a.rank, b.rank) })
 	routed := make([]*messages.Send, len(stops))
 	firstBehind := len(stops)
@@ -61,7 +61,7 @@ func (ts *transactions) route(t *turn, sends []*messages.Send) []*messages.Send 
 }
 
 // rank gives the stops of a group the same rank.
-func (ts *transactions) rank(stops []stop) {
+func (ts *transactions) rank(t *turn, stops []stop) {
 	var lastGroup uint64
 	for _, s := range stops {
 		lastGroup = cmp.Or(s.group, lastGroup)
@@ -78,7 +78,8 @@ func (ts *transactions) rank(stops []stop) {
 			s.rank = 1 + slices.IndexFunc(stops, func(other stop) bool { return other.group == s.group })
 		}
 	}
-	if last := &stops[len(stops)-1]; last.group == 0 && ts.isBusy(last.send) {
+	// A later actor may run again after 'ringmaster recover'. Its sends must then get the same numbers, so its route ignores the load.
+	if last := &stops[len(stops)-1]; last.group == 0 && (t.Atomic != nil || ts.isBusy(last.send)) {
 		ts.env.Reached("a transaction came back to a group for its busy last actor")
 		last.rank = len(stops) + 2
 	}
