@@ -28,11 +28,21 @@ func (l *life) undo() {
 		u.expectPayment("", accounts)
 		return u.commit(app.Pay, u.job(accounts[1]))
 	})
+	var wide *effect
+	l.alongside(forwardFeature, func(u *use) error {
+		var accounts []string
+		for n := range wideMax {
+			accounts = append(accounts, u.key()+"."+strconv.Itoa(n))
+		}
+		err := remitBetween(u, accounts)
+		wide = u.effects[0]
+		return err
+	})
 	l.letWork(2)
 	until := time.Now()
 	l.letWork(1)
-	command := l.archive.withKeys("actor", "undo", app.Accounts, "--method", app.Pay.Name(), "--yes", "-o", "json",
-		"--since", since.Format(time.RFC3339Nano), "--until", until.Format(time.RFC3339Nano))
+	command := l.archive.withKeys("actor", "undo", app.Accounts, "--method", app.Pay.Name(), "--method", app.Remit.Name(), "--yes",
+		"-o", "json", "--since", since.Format(time.RFC3339Nano), "--until", until.Format(time.RFC3339Nano))
 	l.interrupt(command...)
 	var summary repairSummary
 	l.await("the end of the repair", func() (err error) {
@@ -42,7 +52,7 @@ func (l *life) undo() {
 
 	var selected []*operation
 	l.ledger.each(func(o *operation) {
-		pays := o.feature == transactionFeature || o.feature == localFeature
+		pays := slices.Contains([]string{transactionFeature, localFeature, wideFeature, forwardFeature}, o.feature)
 		if pays && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
 			selected = append(selected, o)
 			for _, e := range o.effects {
@@ -56,6 +66,9 @@ func (l *life) undo() {
 	undone := len(slices.DeleteFunc(selected, func(o *operation) bool { return found[o.effects[0].place].times > 0 }))
 	if reported := summary.Transactions["undid"] + summary.Transactions["unchanged"]; undone != reported || undone == 0 {
 		l.t.Fatalf("true: %d transactions are gone, and the repair reports %+v", undone, summary)
+	}
+	if found[wide.place].times > 0 {
+		l.t.Fatalf("true: the repair has kept %s, although no account of that transaction has changed again", wide.place)
 	}
 }
 
@@ -220,6 +233,7 @@ func (l *life) erase() {
 			l.t.Fatalf("the search does not find %s before its erasure", secret)
 		}
 		l.run("actor", "erase", profile.actor.String(), "--yes", "--no-wait")
+		l.run("actor", "erase", app.Passports+"/"+profile.actor.Key, "--yes", "--no-wait")
 		l.run("actor", "erase", app.Onboarding.Kind()+"/"+profile.actor.Key, "--descendants", "--yes", "--no-wait")
 		l.ledger.change(func() { profile.least, profile.most = 0, 0 })
 		l.secrets = append(l.secrets, secret)

@@ -6,6 +6,7 @@
 // outside the cluster knows only what callers were told. After each action, the same laws must hold:
 //
 //	once          Every acknowledged effect is there once. Only a loss that was announced is allowed.
+//	              A caller, its retry and a sender get the reply that was forwarded to them.
 //	              The joins and departures of each client alternate.
 //	whole         An operation has all its effects or none, and each balance is the sum of its entries.
 //	alive         New work of every feature ends, and so does a send between each pair of partitions.

@@ -34,6 +34,8 @@ const (
 const (
 	transactionFeature = "transaction"
 	localFeature       = "local transaction"
+	wideFeature        = "wide transaction"
+	forwardFeature     = "forward"
 	bulletinFeature    = "lasting subscriber"
 	timerFeature       = "timer"
 	personalFeature    = "personal data"
@@ -50,6 +52,12 @@ var features = []feature{
 	{"transaction of a timer", regularly, settleLater(app.SettleByTimer)},
 	{"transaction of a task", regularly, settleLater(app.SettleByTask)},
 	{"rejected transaction", regularly, payAndRefuse},
+	{wideFeature, regularly, payWide},
+	{"rejected wide transaction", seldom, payWideAndRefuse},
+	{"rejection around a handler", seldom, onceFinalized(payFrozen)},
+	{forwardFeature, regularly, onceFinalized(remit)},
+	{"forward to a sender", regularly, onceFinalized(commission)},
+	{"rejected forward", seldom, onceFinalized(remitFrozen)},
 	{"read of one moment", regularly, readTogether},
 	{"stale read", regularly, readStale},
 	{"send with a reply", often, transfer},
@@ -165,8 +173,9 @@ func settleLater(command app.Command) func(*use) error {
 	}
 }
 
-func payAndRefuse(u *use) error {
-	accounts := u.accounts(3)
+func payAndRefuse(u *use) error { return refusePayment(u, u.accounts(3)) }
+
+func refusePayment(u *use, accounts []string) error {
 	job := u.job(accounts[1:]...)
 	job.Refuse = true
 	_, err := u.call(app.Pay, accounts[0], job)
@@ -442,9 +451,13 @@ func describe(u *use) error {
 	return u.commit(app.Describe, &pb.Job{Text: secretOf(u.id)})
 }
 
-// enroll spreads personal data: to a profile, to a topic, to a run with a map and a child, and to the rejection of a transaction.
+// enroll spreads personal data: to a profile, to a topic, to a run with a map and a child, to the rejection of a transaction, and to a
+// forwarded reply.
 func enroll(u *use) error {
 	if err := describe(u); err != nil {
+		return err
+	}
+	if err := identify(u); err != nil {
 		return err
 	}
 	if _, err := u.call(app.Share, u.key(), u.job()); err != nil {

@@ -40,6 +40,7 @@ func (l *life) checkLaws() {
 	l.findMessages(found)
 	l.must(errors.Join(law("once", l.ledger.once(found)), law("whole", errors.Join(err, l.ledger.whole(found)))))
 	l.ledger.settle(found)
+	l.checkForwards(c)
 	l.await("once: the delivery of all events", l.checkEvents)
 	l.settleEvents()
 	l.checkFollowers()
@@ -246,15 +247,17 @@ func (l *life) deleteOldData(c *client.Client, exports map[string]table) {
 			ids = append(ids, actors.ActorID{Kind: kind, Key: key.actor})
 		}
 	}
-	l.await("a list of runs", func() error {
-		for listed, err := range actors.List(l.ctx, c, app.Onboarding.Kind(), prefix) {
-			if err != nil {
-				return err
+	for _, kind := range []string{app.Onboarding.Kind(), app.Passports} {
+		l.await("a list of the kind "+kind, func() error {
+			for listed, err := range actors.List(l.ctx, c, kind, prefix) {
+				if err != nil {
+					return err
+				}
+				ids = append(ids, actors.ActorID{Kind: kind, Key: listed.GetKey()})
 			}
-			ids = append(ids, actors.ActorID{Kind: app.Onboarding.Kind(), Key: listed.GetKey()})
-		}
-		return nil
-	})
+			return nil
+		})
+	}
 	ids = slices.DeleteFunc(ids, func(id actors.ActorID) bool { return !old(id) })
 	l.await("the deletion of old data", func() error { return deleteAll(l.ctx, c, ids) })
 	l.ledger.forget(old)

@@ -54,6 +54,8 @@ type operation struct {
 	// via are the actors that take part without an effect. With everywhere, they may be in any partition, like the workers of a map.
 	via        []actors.ActorID
 	everywhere bool
+	// forward is set until a check has repeated the operation's call.
+	forward *forward
 	// The operation was promised at acknowledged, and its caller had seen all effects at ended. Both may stay zero.
 	began, acknowledged, ended time.Time
 	// torn excuses the operation from having all its effects or none, and split excuses its transactions too.

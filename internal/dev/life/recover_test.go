@@ -197,6 +197,9 @@ func (p *plan) excuse(o *operation, since time.Time, partitionOf func(actors.Act
 	if exposed && p.maySplit(o) {
 		o.split = splitTransaction
 	}
+	if slices.ContainsFunc(o.via, func(id actors.ActorID) bool { return p.empties(partitionOf(id)) }) {
+		o.exposed = true
+	}
 	for i, e := range o.effects {
 		partition := partitionOf(e.actor)
 		switch {

@@ -54,6 +54,7 @@ func (l *life) upgrade() {
 		}
 		l.redeploy(func(d *deployment) { d.program = l.current })
 		l.restart(node)
+		l.alongside(wideFeature, payWide) // with each mix of old and new masters
 	}
 	l.checkUpgradeAdvice()
 	l.finalize()
@@ -84,6 +85,7 @@ func (l *life) finalize() {
 		}
 		return nil
 	})
+	l.finalized.Store(true)
 }
 
 // deployNext adds or drops an index, and starts new runs with the other version.

@@ -362,9 +362,11 @@ func (u *use) awaitEntry(e *effect) error {
 }
 
 // refused checks that an error is the rejection that a job has asked for.
-func refused(err error) error {
-	if actors.RejectionOf(err).GetCode() != "refused" {
-		return fmt.Errorf("got the error %w, want the rejection 'refused'", err)
+func refused(err error) error { return rejectedWith("refused", err) }
+
+func rejectedWith(code string, err error) error {
+	if actors.RejectionOf(err).GetCode() != code {
+		return fmt.Errorf("got the error %w, want the rejection '%s'", err, code)
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func (r Release) account() *actors.Behavior {
 	if r.Number%2 == 1 {
 		options = append(options, actors.Index("balance"))
 	}
-	return actors.Define(Accounts, slices.Concat(options, accountRelations(), accountQueues())...)
+	return actors.Define(Accounts, slices.Concat(options, accountRelations(), accountQueues(), accountForwards())...)
 }
 
 // book records an effect. One that happens twice shows in the entry.

@@ -12,22 +12,27 @@ import (
 const (
 	// Profiles have personal data, large states and behavior versions.
 	Profiles = "profile"
+	// Passports have personal data that accounts forward. That makes their erasures purge all partitions, which would hide a
+	// copy that the erasure of a profile has missed.
+	Passports = "passport"
 	// Visits expire.
 	Visits = "visit"
 )
 
-// The methods of profiles, visits and the clock.
+// The methods of profiles, passports, visits and the clock.
 var (
 	// Describe stores the job's text in the state, a bucket, an index and an event.
 	Describe = actors.NewCommand[*pb.Job, *pb.Job](Profiles, "Describe")
 	// Forget erases the profile.
 	Forget = actors.NewCommand[*pb.Job, *pb.Job](Profiles, "Forget")
-	// Enter stores the job's text.
+	// Issue and Enter store the job's text.
+	Issue = actors.NewCommand[*pb.Job, *pb.Job](Passports, "Issue")
 	Enter = actors.NewCommand[*pb.Job, *pb.Job](Visits, "Enter")
 	// Ticks counts the runs of a declared schedule, at the key "wall".
 	Ticks = actors.NewQuery[*pb.Job, *pb.Count]("clock", "Ticks")
 
 	review = actors.NewInternalCommand[*pb.Job, *pb.Job](Profiles, "Review")
+	show   = actors.NewInternalCommand[*pb.Job, *pb.Job](Passports, "Show")
 	tick   = actors.NewInternalCommand[*pb.Job, *pb.Job]("clock", "Tick")
 
 	drafts = actors.NewBucket[*pb.Note]("drafts")
@@ -68,12 +73,21 @@ func (r Release) profile() *actors.Behavior {
 	return actors.Define(Profiles, append(options, profileRelations()...)...)
 }
 
+func storeText(tx *actors.Tx[*pb.Note], m *pb.Job) (*pb.Job, error) {
+	tx.State.Text = m.Text
+	return m, nil
+}
+
+func passport() *actors.Behavior {
+	return actors.Define(Passports,
+		actors.On(Issue, storeText),
+		actors.On(show, func(tx *actors.Tx[*pb.Note], _ *pb.Job) (*pb.Job, error) { return &pb.Job{Text: tx.State.Text}, nil }),
+	)
+}
+
 func visit() *actors.Behavior {
 	return actors.Define(Visits,
-		actors.On(Enter, func(tx *actors.Tx[*pb.Note], m *pb.Job) (*pb.Job, error) {
-			tx.State.Text = m.Text
-			return m, nil
-		}),
+		actors.On(Enter, storeText),
 		actors.Index("text"),
 		actors.ExpireAfter(time.Second),
 	)

@@ -27,7 +27,9 @@ const ReleaseVariable = "LIFE_RELEASE"
 
 // Behaviors returns all kinds of a release.
 func (r Release) Behaviors() []*actors.Behavior {
-	return []*actors.Behavior{r.account(), r.profile(), visit(), clock(), room(), hall(), r.peer(), r.order(), shipment(), onboarding()}
+	return []*actors.Behavior{
+		r.account(), r.profile(), passport(), visit(), clock(), room(), hall(), r.peer(), r.order(), shipment(), onboarding(),
+	}
 }
 
 // persistent is the policy of all tasks.
