@@ -92,7 +92,10 @@ func TestForwardedReplyLastsUntilItsErasure(t *testing.T) {
 }
 
 func testForwardedReplyLastsUntilItsErasure(t *testing.T) {
-	e := startEraser(t, 3, func(cfg *Config) { cfg.Behaviors, cfg.Partitions = scanBehaviors(), 4 })
+	e := startEraser(t, 3, func(cfg *Config) {
+		cfg.Behaviors = scanBehaviors()
+		cfg.Partitions = 4
+	})
 	ctx := within(t, patience)
 	link, err := client.Dial(ctx, e.Addrs())
 	e.must(err)
@@ -100,7 +103,8 @@ func testForwardedReplyLastsUntilItsErasure(t *testing.T) {
 	scan, home := keyInGroup(e, "scan", func(uint64) bool { return true })
 	near, _ := keyInGroup(e, "desk", func(group uint64) bool { return group == home })
 	far, _ := keyInGroup(e, "desk", func(group uint64) bool { return group != home })
-	request, body := wrapperspb.String(scan), strconv.Quote(scan)
+	request := wrapperspb.String(scan)
+	body := strconv.Quote(scan)
 	fetchPath := func(desk string) string { return "/v1/actors/desk/" + desk + "/Fetch" }
 	outcomeOf := func(desk, key string) (view apitypes.OutcomeView) {
 		e.postOnce("n3", "/v1/outcome/desk/"+desk+"?method=Fetch", "", key, http.StatusOK, &view)

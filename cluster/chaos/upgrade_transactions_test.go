@@ -49,7 +49,8 @@ func (u *format4) handOverTransaction(name, program string) {
 	keys := u.keysOfWideTransaction(name)
 	want := append(slices.Repeat([]string{filepath.Base(u.p.cfg.Program)}, len(keys)-1), filepath.Base(program))
 	gate := filepath.Join(u.dir, name)
-	path, body := "wide/"+keys[0]+"/All", strconv.Quote(strings.Join(keys[1:], " ")+","+gate)
+	path := "wide/" + keys[0] + "/All"
+	body := strconv.Quote(strings.Join(keys[1:], " ") + "," + gate)
 	number := u.calls.Add(1)
 	var caller sync.WaitGroup
 	u.stall(name, func(string) {
@@ -121,10 +122,11 @@ func (u *format4) awaitMixedTransaction() {
 
 func (u *format4) checkWideLoad() {
 	u.t.Helper()
+	want := u.wideDone.Load()
 	for _, key := range u.wideKeys {
-		if got, want := len(u.programsOf(key)), u.wideDone.Load(); int64(got) != want || want == 0 {
+		if got := len(u.programsOf(key)); int64(got) != want || want == 0 {
 			u.t.Errorf("wide/%s has %d turns, and %d were acknowledged", key, got, want)
 		}
 	}
-	u.t.Logf("acknowledged so far: %d wide transactions", u.wideDone.Load())
+	u.t.Logf("acknowledged so far: %d wide transactions", want)
 }
