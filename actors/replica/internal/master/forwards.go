@@ -85,7 +85,7 @@ func recordForwarded(env *shared.Env, t *turn, e *messages.Turn, reply *messages
 	}
 	if reply.ReplyDropped {
 		reply.Replayed = true // clients of earlier releases look for a dropped reply only in a replayed answer
-		reply.Message = "the command took effect; its forwarded "+errtext.ReplyErased.String()+" with the actor that gave it"
+		reply.Message = "the command took effect; its forwarded " + errtext.ReplyErased.String() + " with the actor that gave it"
 	}
 	return causeOverhead
 }
