@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -126,24 +127,34 @@ var fixtureSystem = sync.OnceValue(func() *actor.ActorSystem {
 })
 
 func newFixture(t rapid.TB, limits shared.Limits) *fixture {
-	f := &fixture{t: t, log: &fakeLog{}, now: 1e18, loop: loop.New(), store: memstore.New()}
+	return newGroupFixture(t, 1, memstore.New(), &messages.AppliedRow{}, func(cfg *shared.Config) { cfg.Limits = limits })
+}
+
+// newGroupFixture returns the master of any group, whose rows are in a store.
+func newGroupFixture(
+	t rapid.TB, group protocol.GroupID, store *memstore.Store, applied *messages.AppliedRow, configure func(*shared.Config),
+) *fixture {
+	f := &fixture{t: t, log: &fakeLog{entries: make([][]byte, applied.GetIndex())}, now: 1e18, loop: loop.New(), store: store}
 	system := fixtureSystem()
-	node := shared.NewNode(shared.Config{
-		System: system, Loop: f.loop, NodeID: "A", Store: f.store, Clock: func() int64 { return f.now }, Limits: limits,
+	cfg := shared.Config{
+		System: system, Loop: f.loop, NodeID: "A", Store: f.store, Clock: func() int64 { return f.now },
 		Rand: rand.New(rand.NewPCG(1, 2)), Behaviors: map[string]*actors.Behavior{"counter": counter()},
 		PartitionOf: func(string, string) uint64 { return 1 },
 		Submit: func(c *messages.Call, done func(*messages.Reply)) {
 			f.delivered = append(f.delivered, c)
 			f.inNetwork = append(f.inNetwork, &call.Request{Call: c, Done: done})
 		},
-	})
-	env := shared.NewEnv(node, 1, 1)
+	}
+	configure(&cfg)
+	node := shared.NewNode(cfg)
+	env := shared.NewEnv(node, group, 1)
+	env.Term = applied.GetTerm()
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
 	host := NewHost(node)
 	// The shared system keeps its actors, which would keep all data of the test.
 	t.(interface{ Cleanup(func()) }).Cleanup(func() { *f, *host = fixture{}, Host{} })
 	state := apply.New(env, &apply.Buffers{})
-	state.Reset(&messages.AppliedRow{})
+	state.Reset(applied)
 	f.Master = &Master{env: env, state: state, host: host, reader: query.New(env, state, f.log, &host.Turns)}
 	f.elect()
 	f.passes()

@@ -69,7 +69,7 @@ func TestSendThatLeavesLaterNeedsNoHurry(t *testing.T) {
 }
 
 // The transaction of a waits for the older one of b, which waits for c.
-func TestLocalTransactionIsHurriedOnlyInAPossibleCycle(t *testing.T) {
+func TestHeldTurnIsHurriedOnlyInAPossibleCycle(t *testing.T) {
 	for name, tc := range map[string]struct {
 		occupy    func(*fixture)
 		conflicts uint64

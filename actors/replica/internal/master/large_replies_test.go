@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // newLargeProbe returns a probe whose actor has a state of some bytes, which each command returns.
@@ -140,4 +142,19 @@ func TestExpiredKeyWithALargeReplyIsRead(t *testing.T) {
 	p.env.Cfg.Limits.SessionTTL = -1
 	p.want("reply", p.run(p.script("small").to("y").withKey(1)), "small")
 	p.want("sole answer", p.lastTurn().GetSoleAnswer(), false)
+}
+
+func TestWhichRepliesOfClientsAreStoredApart(t *testing.T) {
+	p := newLargeProbe(t, 1)
+	p.env.Cfg.Limits.StoredReplyBytes = 5000
+	s := &session{Session: *apply.NewSession("client")}
+	apart := func(sizes ...int) (list []bool) {
+		for _, size := range sizes {
+			list = append(list, p.sessions.storesApart(s, &messages.Turn{Reply: make([]byte, size)}))
+		}
+		return list
+	}
+	p.want("small, large, above the limit", apart(4096, 5000, 5001), "[false true false]")
+	s.Add(&messages.Turn{Reply: make([]byte, 5<<20)}, 1, 1, 5<<20)
+	p.want("empty and small, in a full row", apart(0, 1), "[false true]")
 }

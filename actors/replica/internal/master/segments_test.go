@@ -45,7 +45,7 @@ func TestLocalTransactionOverfillsItsEntry(t *testing.T) {
 	}
 }
 
-func TestTransactionThatLeavesItsGroupIsLogged(t *testing.T) {
+func TestTransactionThatLeavesItsGroupIsLoggedWithoutAConflict(t *testing.T) {
 	f := newLocalFixture(t)
 	f.env.Cfg.PartitionOf = func(_, key string) uint64 { return 1 + uint64(strings.Count(key, "far")) }
 	p := f.call(moveOf("a", "b>far", 1))
@@ -200,7 +200,7 @@ func TestLocalAbortLeavesNothingInTheLog(t *testing.T) {
 	wantStatuses(t, "1", p)
 }
 
-func TestTransactionFromAnotherGroupStaysLogged(t *testing.T) {
+func TestTransactionFromAnotherGroupIsNotHeldBelowLevel7(t *testing.T) {
 	f := newLocalFixture(t)
 	p := f.call(atomicOf("z", "a", "fails", 1, false))
 	wantExactly(t, "prepared turns", len(f.unflushedTurns()), 1)
