@@ -121,7 +121,7 @@ func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messa
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: protocol.AtomicInReport}
 	}
 	if len(e.Atomic) > 0 {
-		if why := rn.transactions.refusal(t, e.Atomic[0]); why != "" {
+		if why := rn.transactions.refusal(t, e.Atomic); why != "" {
 			if t.Atomic == nil {
 				rn.env.Transactions.Overloaded.Add(1)
 			}

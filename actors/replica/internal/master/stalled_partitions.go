@@ -32,13 +32,15 @@ func (ts *transactions) partitionOf(s *messages.Send) uint64 {
 	return ts.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
 }
 
-// refusal returns why a turn may not prepare its next atomic send, or an empty string.
-func (ts *transactions) refusal(t *turn, next *messages.Send) string {
-	switch {
-	case !ts.hasRoom(t):
+// refusal returns why a turn may not prepare its atomic sends, or an empty string. The route may take any of them first.
+func (ts *transactions) refusal(t *turn, sends []*messages.Send) string {
+	if !ts.hasRoom(t) {
 		return "the node of the actor's master has no memory for more transactions (--memory)"
-	case len(ts.stalledAt) > 0 && ts.stalledAt[ts.partitionOf(next)]:
-		return fmt.Sprintf("many transactions are stalled, some at partition %d; see 'ringmaster status'", ts.partitionOf(next))
+	}
+	for _, s := range sends {
+		if len(ts.stalledAt) > 0 && ts.stalledAt[ts.partitionOf(s)] {
+			return fmt.Sprintf("many transactions are stalled, some at partition %d; see 'ringmaster status'", ts.partitionOf(s))
+		}
 	}
 	return ""
 }

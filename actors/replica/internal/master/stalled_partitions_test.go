@@ -43,3 +43,15 @@ func TestManyStalledTransactionsCloseOnlyTheirPartition(t *testing.T) {
 	f.ticks(2)
 	wantExactly(t, "after the decisions", prepares("slow"), true)
 }
+
+// The route may take a later send first, and a segment waits for the send of its last turn.
+func TestStalledPartitionIsClosedForAnySendOfATransaction(t *testing.T) {
+	g := newGroups(t, shared.Limits{ScanRows: 4})
+	g.start("a1: b1 e1")
+	for range int(stalledAfter/g.of("a1").env.Cfg.Limits.Tick) + 1 {
+		g.tick()
+	}
+	for plan, want := range map[string]string{"a2: e2": "OVERLOADED", "a3: c1 e2 d1": "OVERLOADED", "a4: b2": "reply of a4"} {
+		wantExactly(t, plan, g.start(plan).result(), want)
+	}
+}
