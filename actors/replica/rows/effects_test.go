@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,7 +49,7 @@ func stepTurn(failure *messages.Rejection) *messages.Turn {
 	}
 }
 
-// transactionTurns are the turns of a transaction of three actors. Those of the second and third are left to protobuf.
+// transactionTurns are the turns of a transaction of three actors.
 func transactionTurns(key string) []*messages.Turn {
 	id, after := &messages.RequestID{Client: []byte("tx1"), Sequence: 16, LowWater: 1}, &messages.LogPosition{Partition: 2, Index: 3}
 	send := &messages.Send{Kind: "seat", Key: key, Method: "Take", Payload: []byte("p"), FromKind: "wallet", FromKey: key}
@@ -107,6 +108,9 @@ func FuzzDecodeEffects(f *testing.F) {
 			f.Fatal(err)
 		}
 		f.Add(b)
+	}
+	for _, e := range append(unusualTransactions(), wideEntry("a", 3), wideEntry("a", protocol.TransactionActorsMax)) {
+		f.Add(PutMessage(nil, e).Value)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		want := &messages.Entry{}

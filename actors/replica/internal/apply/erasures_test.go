@@ -79,12 +79,15 @@ func TestSendsOfAnErasureEraseAnswersElsewhere(t *testing.T) {
 	other := protocol.ActorTag("k", "bob")
 	answers := map[string]*Answer{
 		"own": {Actor: own}, "untagged": {}, "other": {Actor: other}, "uncommitted": {Batch: 1}, "fence": {Fenced: true},
-		"erased":   {Erased: true},
-		"passed":   {Actor: other, Rejection: &messages.Rejection{Code: "c", Message: "secret", Origin: own}},
-		"rejected": {Actor: other, Rejection: &messages.Rejection{Code: "c", Message: "secret"}},
+		"erased":          {Erased: true},
+		"forwarded":       {Actor: other, Origin: own},
+		"forwarded by it": {Actor: own, Origin: other},
+		"passed":          {Actor: other, Rejection: &messages.Rejection{Code: "c", Message: "secret", Origin: own}},
+		"rejected":        {Actor: other, Rejection: &messages.Rejection{Code: "c", Message: "secret"}},
 	}
 	for method, want := range map[string]string{
-		EraseCopiesMethod: "[own untagged]", EraseRejectionsMethod: "[passed]", EraseAllRejectionsMethod: "[passed rejected]",
+		EraseCopiesMethod: "[forwarded by it own untagged]", EraseRejectionsMethod: "[forwarded passed]",
+		EraseAllRejectionsMethod: "[passed rejected]",
 	} {
 		f := newFixture(t)
 		var e Erased
