@@ -1,7 +1,6 @@
 package actorstest
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -60,8 +59,10 @@ func passReplies(turns []handledTurn) {
 		}
 		send := t.in.Atomic
 		if send.GetForward() {
-			forwarded = t.effects.Reply
-			origin = cmp.Or(t.origin, protocol.ActorTag(t.actor.id.Kind, t.actor.id.Key))
+			forwarded, origin = t.effects.Reply, t.origin
+			if origin == 0 && len(forwarded) > 0 { // an empty reply has no data to erase
+				origin = protocol.ActorTag(t.actor.id.Kind, t.actor.id.Key)
+			}
 		}
 		if method := send.GetReplyTo(); method != "" {
 			t.effects.Sends = append(t.effects.Sends, &messages.Send{
