@@ -13,7 +13,7 @@ import (
 func TestOverviewShowsTestedCode(t *testing.T) {
 	withoutLayout := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	var examples []string
-	for _, name := range []string{"example_test.go", "example_node_test.go", "account_test.go"} {
+	for _, name := range []string{"example_test.go", "example_node_test.go", "example_forward_test.go", "account_test.go"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -15,6 +16,7 @@ import (
 func TestDefinePanicsOnMistakes(t *testing.T) {
 	with := func(options ...actors.Option) func() { return func() { workflow.Define(flow, broken, options...) } }
 	otherTypes := func(*workflow.Run, *emptypb.Empty) (Text, error) { return nil, nil }
+	passOn := func(_ *actors.Call[proto.Message], next actors.Next) (proto.Message, error) { return next() }
 	daily := actors.Every(day)
 	for _, c := range []struct {
 		define func()
@@ -32,6 +34,7 @@ func TestDefinePanicsOnMistakes(t *testing.T) {
 		{with(workflow.KeepVersion(0, broken)), "from 1 on"},
 		{with(workflow.KeepVersion[Text, Text](2, nil)), "KeepVersion(2)"},
 		{with(workflow.KeepVersion(2, otherTypes)), "input or result is not that of the workflow"},
+		{with(actors.Around(passOn)), "actors.Around wraps handlers, and a workflow has none of its own"},
 		{with(workflow.Deadline(0)), "Deadline(0s) is not a positive duration"},
 		{with(workflow.Retention(time.Second)), "Retention(1s) is less than a minute"},
 		{with(workflow.Accept(ping), workflow.Accept(ping)), "signal Ping is accepted twice"},
