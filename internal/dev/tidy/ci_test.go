@@ -23,7 +23,7 @@ var notChecks = map[string][]string{
 	"a console block runs it": {"dev"},
 	"CI runs its command":     {"test"},
 	"builds or publishes":     {"build", "release", "publish", "image", "package"},
-	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench", "savinabench"},
+	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench", "savinabench", "tpccbench"},
 	"helps with the source":   {"help", "helpall", "clean"},
 	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "dashboard", "screenshots"},
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/savina/programs"
+	"github.com/ringmaster/ringmaster/internal/dev/writebench/tpcc"
 )
 
 // This file has the slow handler that Ringmaster and Proto.Actor run. Its request is a number of steps.
@@ -57,7 +59,7 @@ var work = actors.NewCommand[number, number]("busy", "Work")
 // busyNode runs this program as a node with the slow handler, and the kinds of the other files. Each call of the handler
 // changes the state, and is synced to disk.
 func busyNode() {
-	cmd.Main(append(programs.Behaviors(), remoteSteps(), cell(), player(), room(), tally(), item(),
+	cmd.Main(append(slices.Concat(programs.Behaviors(), tpcc.Behaviors()), remoteSteps(), cell(), player(), room(), tally(), item(),
 		actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
 			tx.State.Value++
 			return wrapperspb.UInt64(compute(steps.GetValue())), nil

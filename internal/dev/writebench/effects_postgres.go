@@ -4,10 +4,6 @@ package main
 
 import (
 	"fmt"
-	"math"
-	"os/exec"
-	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -38,7 +34,6 @@ var effectStatements = map[string]string{
 // readingConnections is less than postgresConnections, because reads have no commits to share.
 const readingConnections = 16
 
-// priceOnPostgres uses pgbench, so that the client takes little from the processors that it shares with the server.
 func priceOnPostgres(r *run, o options) (pricer, error) {
 	conn, err := pgx.Connect(r.ctx, postgresURL(r.addresses[0]))
 	if err != nil {
@@ -46,25 +41,16 @@ func priceOnPostgres(r *run, o options) (pricer, error) {
 	}
 	defer func() { _ = conn.Close(r.ctx) }()
 	_, err = conn.Exec(r.ctx, fmt.Sprintf(effectTables, tallies, pageEntries))
-	return func(e effect) (result, error) { return pgbench(r, o, effectStatements[e.name]) }, err
+	return func(e effect) (result, error) { return priceStatement(r, o, effectStatements[e.name]) }, err
 }
 
-func pgbench(r *run, o options, statement string) (figures result, err error) {
-	count := postgresConnections
+func priceStatement(r *run, o options, statement string) (result, error) {
+	bench := pgbenchRun{
+		connections: postgresConnections, flags: []string{"--file=-"},
+		stdin: fmt.Sprintf("\\set k random(1, %[1]d)\n\\set v random(1, %[1]d)\n%[2]s;\n", tallies, statement),
+	}
 	if strings.HasPrefix(statement, "SELECT") {
-		count = readingConnections
+		bench.connections = readingConnections
 	}
-	seconds := int(math.Ceil(o.duration.Seconds()))
-	cmd := exec.CommandContext(r.ctx, filepath.Join(o.postgres, "pgbench"), "--no-vacuum", "--protocol=prepared", "--jobs=2", "--file=-",
-		"--client="+strconv.Itoa(count), "--time="+strconv.Itoa(seconds), postgresURL(r.addresses[0]))
-	cmd.Stdin = strings.NewReader(fmt.Sprintf("\\set k random(1, %[1]d)\n\\set v random(1, %[1]d)\n%[2]s;\n", tallies, statement))
-	output, err := cmd.CombinedOutput()
-	if err == nil {
-		_, rate, _ := strings.Cut(string(output), "\ntps = ")
-		_, err = fmt.Sscan(rate, &figures.perSecond)
-	}
-	if err != nil {
-		return figures, fmt.Errorf("pgbench: %w: %s", err, output)
-	}
-	return figures, nil
+	return bench.measure(r.ctx, o, r.cluster, o.duration)
 }

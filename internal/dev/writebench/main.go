@@ -4,7 +4,8 @@
 // workflows, broadcasts and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
 // Each run starts a new cluster of three processes. Run it with "make writebench". With -effects, or as "make effectbench", it
 // prices each effect of a turn instead, beside PostgreSQL and JetStream. With -savina, or as "make savinabench", it runs the
-// programs of examples/savina with and without a tag, beside Proto.Actor's package remote, which stores nothing.
+// programs of examples/savina with and without a tag, beside Proto.Actor's package remote, which stores nothing. With -tpcc, or as
+// "make tpccbench", it runs the transactions of TPC-C in three layouts of actors, beside PostgreSQL.
 //
 // The comparison takes about 15 minutes. By default, a run lasts 4 s after a warm-up of 2 s. The systems take turns, and each
 // ratio divides the rates of one round. Values are new random text, so compression doesn't help. Except in the routed rows, two
@@ -15,8 +16,8 @@
 // The effects take about five minutes. Each load runs for 2 s after a warm-up of 0.5 s, and work that it leaves behind can slow
 // the next one. PostgreSQL gets prepared statements, and JetStream has "sync_interval: always".
 //
-// Install PostgreSQL's server programs for the effects and the postgres rows, redis-server for Centrifuge, and restate-server
-// (npm: @restatedev/restate-server) for Restate. The Makefile builds the other servers.
+// Install PostgreSQL's server programs for the effects, TPC-C and the postgres rows, redis-server for Centrifuge, and
+// restate-server (npm: @restatedev/restate-server) for Restate. The Makefile builds the other servers.
 //
 // To measure another load, name a client, a size and the callers. ARGS=-help lists the clients:
 //
@@ -24,6 +25,7 @@
 //	make writebench ARGS='-rows ask/64/256,protoactor-ask/64/256'
 //	make effectbench ARGS='-effects plain,lookup -alone -node-flags "--partitions 2048"'
 //	make savinabench ARGS='-savina skynet:1000000 -runs 1'
+//	make tpccbench ARGS='-tpcc tag,rows -alone'
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
@@ -45,6 +47,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ringmaster/ringmaster/internal/dev/writebench/tpcc"
 )
 
 // defaultRows are those of docs/scale.md.
@@ -58,6 +62,7 @@ type options struct {
 	rows              string
 	effects           []effect
 	savina            []savinaJob
+	tpcc              []tpcc.Layout
 	runs, keys, cores int
 	warmup, duration  time.Duration
 	alone             bool
@@ -104,6 +109,11 @@ func parseFlags() (options, error) {
 		o.savina, err = parseSavina(s)
 		return err
 	})
+	flag.Func("tpcc", "instead of rows, run TPC-C's transactions in these `layouts`, separated by commas, or all:\nwhole, tag, rows",
+		func(s string) (err error) {
+			o.tpcc, err = parseLayouts(s)
+			return err
+		})
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
 	flag.IntVar(&o.cores, "cores", 0, "configure Ringmaster's nodes for this many cores, and extrapolate their ceiling; implies -alone")
@@ -139,6 +149,8 @@ func parseFlags() (options, error) {
 		return o, errors.New("-effects works without -keys, -cores and -regions")
 	case o.savina != nil && (o.effects != nil || o.cores > 0 || o.regions != nil):
 		return o, errors.New("-savina works without -effects, -cores and -regions")
+	case o.tpcc != nil && (o.effects != nil || o.savina != nil || o.cores > 0 || o.regions != nil):
+		return o, errors.New("-tpcc works without -effects, -savina, -cores and -regions")
 	case o.cores > 0 && o.duration%time.Second != 0:
 		return o, errors.New("with -cores, -duration must be whole seconds")
 	}
@@ -169,6 +181,9 @@ func compare() error {
 	}
 	if o.savina != nil {
 		return compareSavina(ctx, o)
+	}
+	if o.tpcc != nil {
+		return compareTPCC(ctx, o)
 	}
 	rows, err := parseRows(o.rows, o.alone || o.cores > 0)
 	if err != nil {

@@ -21,7 +21,13 @@ import (
 )
 
 // postgres is a primary and one synchronous standby, without automatic failover.
-var postgres = &system{name: "PostgreSQL", start: startPostgres, forks: true}
+var postgres = postgresWith()
+
+// postgresWith returns PostgreSQL with further settings, as NAME=VALUE.
+func postgresWith(settings ...string) *system {
+	start := func(ctx context.Context, o options, c *cluster) error { return startPostgres(ctx, o, c, settings) }
+	return &system{name: "PostgreSQL", start: start, forks: true}
+}
 
 // postgresConnections limits the pool. Each connection is a process, so more of them are slower.
 const postgresConnections = 64
@@ -30,7 +36,7 @@ func postgresURL(address string) string {
 	return "postgres://bench@" + address + "/postgres?sslmode=disable"
 }
 
-func startPostgres(ctx context.Context, o options, c *cluster) error {
+func startPostgres(ctx context.Context, o options, c *cluster, settings []string) error {
 	if err := runAsServerUser(c); err != nil {
 		return err
 	}
@@ -47,8 +53,11 @@ func startPostgres(ctx context.Context, o options, c *cluster) error {
 	}
 	serve := func(node int, data string) error {
 		host, port, _ := strings.Cut(addresses[node], ":")
-		return c.spawn(nodeNames[node], filepath.Join(o.postgres, "postgres"), "-D", data, "-h", host, "-p", port, "-k", "",
-			"-c", "synchronous_standby_names=*")
+		args := []string{"-D", data, "-h", host, "-p", port, "-k", "", "-c", "synchronous_standby_names=*"}
+		for _, setting := range settings {
+			args = append(args, "-c", setting)
+		}
+		return c.spawn(nodeNames[node], filepath.Join(o.postgres, "postgres"), args...)
 	}
 	awaitRow := func(query string) error {
 		return c.await(ctx, func(ctx context.Context) error {
