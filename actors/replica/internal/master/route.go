@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,8 +36,13 @@ type stop struct {
 func (ts *transactions) route(t *turn, sends []*messages.Send) []*messages.Send {
 	added := len(sends) - len(t.Atomic.GetRest())
 	early := t.Atomic.GetOvertakes() // and so are the sends that its handler has added
-	mayReorder := len(sends) > 1 && !t.inOrder && ts.env.Writes(feature.WideSegments)
-	if added == 0 || (!early && !mayReorder) {
+	if added == 0 {
+		return sends
+	}
+	// The receiver of a send with ReplyTo may not forward before an earlier actor's forward has run. That rule depends on the order.
+	mayClash := protocol.ForwardIn(sends) != nil && slices.ContainsFunc(sends, func(s *messages.Send) bool { return s.GetReplyTo() != "" })
+	mayReorder := len(sends) > 1 && !t.inOrder && !mayClash && ts.env.Writes(feature.WideSegments)
+	if !early && !mayReorder {
 		return sends
 	}
 	stops := make([]stop, len(sends))
@@ -46,7 +52,9 @@ func (ts *transactions) route(t *turn, sends []*messages.Send) []*messages.Send 
 			stops[i].group = ring.GroupOf(ts.env.Table(), p)
 		}
 	}
-	ts.rank(t, stops)
+	if mayReorder {
+		ts.rank(t, stops)
+	}
 	slices.SortStableFunc(stops, func(a, b stop) int { return cmp.Compare(a.rank, b.rank) })
 	routed := make([]*messages.Send, len(stops))
 	firstBehind := len(stops)

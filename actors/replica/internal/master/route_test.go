@@ -76,6 +76,14 @@ func TestRouteKeepsTheOrderAfterARestartAndBelowLevel7(t *testing.T) {
 	wantExactly(t, "at level 6", g.routeOf(&turn{}, "c1 b1"), "c1 b1")
 }
 
+func TestForwardDoesNotOvertakeASendWithReplyTo(t *testing.T) {
+	for replyTo, want := range map[string]string{"": "a1", "Done": "c1"} {
+		sends := []*messages.Send{{Kind: "counter", Key: "c1", ReplyTo: replyTo}, {Kind: "counter", Key: "a1", Forward: true}}
+		routed := newGroups(t, shared.Limits{}).of("a").transactions.route(&turn{}, sends)
+		wantExactly(t, "the first receiver", routed[0].GetKey(), want)
+	}
+}
+
 func TestOvertakingSendIsAMarkedCopy(t *testing.T) {
 	s := &messages.Send{
 		Kind: "k", Key: "b", Method: "M", Payload: []byte("p"), FromKind: "f", FromKey: "a", ReplyTo: "R", CorrelationId: "id",
