@@ -17,7 +17,7 @@ type Call[S proto.Message] struct {
 	Method string
 	// Query is set if the method only reads, and Internal if clients can't call it.
 	Query, Internal bool
-	// Request is the message that the handler gets.
+	// Request is the message that the handler gets. Assigning another one fails the turn, as does assigning State.
 	Request proto.Message
 	// From is the actor that has sent the request; see [Tx.From].
 	From ActorID
@@ -57,11 +57,19 @@ func Around[S proto.Message](wrap func(c *Call[S], next Next) (proto.Message, er
 				View:   View[S]{State: w.state().(S), actor: w.view.actor, now: w.view.now, read: w.view.read},
 				Method: w.method.Name, Query: w.method.Query, Internal: w.method.Internal, Request: w.request, From: w.from,
 			}
-			return wrap(c, func() (proto.Message, error) {
+			replaced := func() bool { return c.Request != w.request || proto.Message(c.State) != w.state() }
+			rep, err := wrap(c, func() (proto.Message, error) {
+				if replaced() {
+					return nil, errReplaced
+				}
 				rep, err := inner()
 				c.State = w.state().(S) // the handler may have assigned another message
 				return rep, err
 			})
+			if err == nil && replaced() {
+				return nil, errReplaced
+			}
+			return rep, err
 		})
 	})
 }
@@ -100,7 +108,11 @@ func aroundQuery[S, Req, Rep proto.Message](
 	return w.run(v.read.activation.behavior.around)
 }
 
-var errNextTwice = errors.New("the function of actors.Around has called next twice")
+var (
+	errNextTwice = errors.New("the function of actors.Around has called next twice")
+	errNextNever = errors.New("the function of actors.Around has neither called next nor returned a reply or an error")
+	errReplaced  = errors.New("the function of actors.Around has assigned its call's Request or State, which the handler would not see")
+)
 
 // run calls the first wrapper, whose next runs the others.
 func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
@@ -127,6 +139,8 @@ func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
 		return nil, err
 	case innerErr != nil: // without %w, because a rejection would stay one
 		return nil, fmt.Errorf("the function of actors.Around has returned no error after the handler's: %s", innerErr.Error())
+	case rep == nil && calls == 0: // the caller would take it for the handler's success
+		return nil, errNextNever
 	case rep == nil:
 		return want.Zero().Interface(), nil
 	case rep.ProtoReflect().Descriptor() != want.Descriptor():

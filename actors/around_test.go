@@ -68,6 +68,12 @@ func TestResultOfAroundIsThatOfTheTurn(t *testing.T) {
 	before := func(reply proto.Message, err error) deskWrapper {
 		return func(deskCall, actors.Next) (proto.Message, error) { return reply, err }
 	}
+	assigning := func(assign func(deskCall)) deskWrapper {
+		return func(c deskCall, next actors.Next) (proto.Message, error) {
+			assign(c)
+			return next()
+		}
+	}
 	after := func(reply proto.Message, err error) deskWrapper {
 		return func(_ deskCall, next actors.Next) (proto.Message, error) {
 			defer func() { _ = recover() }()
@@ -107,6 +113,9 @@ func TestResultOfAroundIsThatOfTheTurn(t *testing.T) {
 		"swallows a panic":      {after(nil, nil), "panic", 1, swallowed + "a panic"},
 		"swallows a bad effect": {after(nil, nil), "bad send", 1, "send of desk.Serve"},
 		"calls next twice":      {twice, "hi", 1, "has called next twice"},
+		"forgets next":          {before(nil, nil), "hi", 0, "has neither called next"},
+		"assigns the request":   {assigning(func(c deskCall) { c.Request = text("other") }), "hi", 0, "has assigned"},
+		"assigns the state":     {assigning(func(c deskCall) { c.State = text("other") }), "hi", 0, "has assigned"},
 		"passes a forward":      {passOn, "forward", 1, `reply "" >b`},
 		"rejects a forward":     {after(nil, refusal), "forward", 1, "rejected: refused"},
 		"replaces a forward":    {after(text("other"), nil), "forward", 1, "must return its result unchanged"},
@@ -153,7 +162,10 @@ func TestInnerFunctionOfAroundGetsATypedReply(t *testing.T) {
 		reply, err := next()
 		return text(fmt.Sprintf("%T", reply)), err
 	})
-	silent := actors.Around(func(deskCall, actors.Next) (proto.Message, error) { return nil, nil })
+	silent := actors.Around(func(_ deskCall, next actors.Next) (proto.Message, error) {
+		_, err := next()
+		return nil, err
+	})
 	newDesk(t, echoOrFail, outer, silent).want("reply", actors.Input{}, `reply "*wrapperspb.StringValue"`)
 }
 

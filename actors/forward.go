@@ -2,6 +2,7 @@ package actors
 
 import (
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -38,8 +39,25 @@ func (c Command[Req, Rep]) Forward(tx Turn, key string, msg Req) (Rep, error) {
 			"remove ReplyTo from the atomic send; nothing was changed", c, other.GetKind(), other.GetMethod()))
 	}
 	send[Req, Rep](t, method{c.kind, c.name, false}, key, msg, &sendSpec{atomic: true, forward: wanted})
-	t.effects.forwarded = messageType[Rep]().New().Interface()
+	reply := messageType[Rep]()
+	if actual := t.activation.replyOf(c.kind, c.name); actual != nil && actual.Descriptor().FullName() != reply.Descriptor().FullName() {
+		t.fail("Forward of %s: its token has the reply %s, but its handler returns a %s",
+			c, reply.Descriptor().FullName(), actual.Descriptor().FullName())
+	}
+	t.effects.forwarded = reply.New().Interface()
 	return t.effects.forwarded.(Rep), nil
+}
+
+// replyOf returns the type of a command's reply; nil if this node does not know the command.
+func (a *Activation) replyOf(kind, name string) protoreflect.MessageType {
+	b := a.receivers[kind]
+	if kind == a.behavior.kind {
+		b = a.behavior
+	}
+	if b == nil || b.byName[name] == nil {
+		return nil
+	}
+	return b.byName[name].Reply
 }
 
 // checkForwarded returns an error if a handler has forwarded, and has returned a reply of its own.
@@ -47,7 +65,7 @@ func (t *turn) checkForwarded(m *Method, rep proto.Message) error {
 	if t.effects == nil || t.effects.forwarded == nil || (rep == t.effects.forwarded && proto.Size(rep) == 0) {
 		return nil
 	}
-	return failed(nil, "%s of %s: the handler has called Forward, and must return its result unchanged; "+
+	return failed(nil, "%s of %s: after Forward, the handler and any function of actors.Around must return its result unchanged; "+
 		"to answer with a reply of its own, use Send with actors.Atomic", m.Name, t.actor)
 }
 

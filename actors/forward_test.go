@@ -90,7 +90,7 @@ func (d *desk) want(what string, in actors.Input, want string) {
 func forwardToB(tx deskTx, m deskText) (deskText, error) { return serve.Forward(tx, "b", m) }
 
 func TestHandlerMustReturnWhatForwardReturns(t *testing.T) {
-	const unchanged = "failed: Serve of desk/a: the handler has called Forward, and must return its result unchanged"
+	const unchanged = "failed: Serve of desk/a: after Forward, the handler and any function of actors.Around must return its result unchanged"
 	for name, c := range map[string]struct {
 		after deskHandler
 		want  string
@@ -166,6 +166,14 @@ func TestForwardFollowsTheRulesOfAtomicSends(t *testing.T) {
 		d.want("to "+key, actors.Input{}, want)
 	}
 	wantPanic(t, "without a turn", "Forward needs the Tx of a turn", func() { _, _ = serve.Forward(nil, "b", nil) })
+}
+
+func TestForwardChecksTheReplyOfItsToken(t *testing.T) {
+	wrong := actors.NewCommand[deskText, deskText]("desk", "Count")
+	right := actors.NewCommand[deskText, *wrapperspb.Int64Value]("desk", "Count")
+	count := actors.On(right, func(deskTx, deskText) (*wrapperspb.Int64Value, error) { return nil, nil })
+	d := newDesk(t, func(tx deskTx, m deskText) (deskText, error) { return wrong.Forward(tx, "b", m) }, count)
+	d.want("another type", actors.Input{}, "its handler returns a google.protobuf.Int64Value")
 }
 
 func TestForwardNeedsItsFeatureLevel(t *testing.T) {
