@@ -62,9 +62,8 @@ func Around[S proto.Message](wrap func(c *Call[S], next Next) (proto.Message, er
 				if replaced() {
 					return nil, errReplaced
 				}
-				rep, err := inner()
-				c.State = w.state().(S) // the handler may have assigned another message
-				return rep, err
+				defer func() { c.State = w.state().(S) }() // the handler may assign another message
+				return inner()
 			})
 			if err == nil && replaced() {
 				return nil, errReplaced
