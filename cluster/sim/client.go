@@ -121,7 +121,7 @@ func (c *Client) Rand() *rand.Rand { return c.choices }
 func (c *Client) Sleep(d time.Duration) { c.p.Sleep(d) }
 
 // Context returns a context for the methods of a contract; it is never canceled.
-func (c *Client) Context() context.Context { return context.Background() }
+func (c *Client) Context() context.Context { return c.env.context }
 
 // Only makes the client call a single node while that runs.
 func (c *Client) Only(node int) { c.home = node }
@@ -386,6 +386,9 @@ func (c *Client) send(node int) {
 			if err := proto.Unmarshal(b, call); err != nil {
 				env.journal.Violate("message of a client", "%v", err)
 				return
+			}
+			if env.onCall != nil {
+				env.onCall(node, call)
 			}
 			answered := false
 			h.Program.Submit(call, func(reply *messages.Reply) {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -38,6 +39,10 @@ type clientEnv struct {
 	explored int
 	// previousExplorer generates the requests for a deploy's previous release.
 	previousExplorer *explore.Explorer
+	// context is that of all clients. It carries the run's inspector.
+	context context.Context
+	// onCall, if set, receives each call when it arrives at a node.
+	onCall func(node int, call *messages.Call)
 }
 
 // States of clients and checks in which guarantees are most easily violated.

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/simview"
 )
 
 // World is a simulated cluster with its network, disks, clocks and clients. One goroutine
@@ -94,6 +95,7 @@ func newWorld(cfg Config, start launcher) *World {
 		Behaviors: cfg.Behaviors, TurnTimes: w.nodes.TurnTimes,
 	}, w.fleet)
 	w.clients = newClientEnv(w.core)
+	w.clients.context = simview.With(context.Background(), inspector{w})
 	w.nodes.TaskClient = w.clients.forTasks
 	w.crashPoints = &crashPoints{fleet: w.fleet, faults: w.faults, steps: map[string]bool{}}
 	w.settler = &settler{core: w.core, clients: w.clients}

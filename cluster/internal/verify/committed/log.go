@@ -121,6 +121,8 @@ type Log struct {
 	events map[uint64][]*Event
 	// waiting has the entries that are checked only in part; see local_sends.go.
 	waiting []*entryPart
+	// replaced counts the entries that a replica no longer had.
+	replaced int
 }
 
 // Empty reports whether nothing was committed.
@@ -191,6 +193,8 @@ type Entry struct {
 	digest        uint64
 	time          int64
 	release       Release
+	// replacedAt is when a replica applied another entry in place of this one or of an earlier one; 0: none did.
+	replacedAt int64
 }
 
 // Time is the entry's time, in nanoseconds since 1970.
@@ -284,6 +288,7 @@ func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
 			l.World.Violate("committed entries never change",
 				"node %d applies another entry %d of partition %d than was applied at first (terms %d and %d)",
 				node, index, partition, term, e.Term)
+			l.replace(b.entries[index-b.first:])
 		}
 	default:
 		if n := len(b.entries); n > 0 && term < b.entries[n-1].Term {

@@ -70,6 +70,8 @@ type Launcher struct {
 	ProgramOf func(*Process) []*actors.Behavior
 	// Archive is how far the log is archived; nil until a test starts the archive.
 	Archive *messages.ArchiveProgress
+	// OnReplica, if set, receives the events of all replicas.
+	OnReplica func(node int, e replica.Event)
 
 	fleet     *machine.Fleet
 	committed *committed.Log
@@ -203,6 +205,9 @@ func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.
 			if alive() {
 				s.fleet.Journal.Probes["replica: "+e.Name]++
 				s.replicaEvent(h, e)
+				if s.OnReplica != nil {
+					s.OnReplica(h.Index, e)
+				}
 				if e.Name == replica.EventMaster {
 					s.committed.Elected(e.Partition, e.Term, release)
 				}
