@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/labcluster"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,8 +76,8 @@ func (s *stage) snapshot() overview.Snapshot {
 		}
 		p.Members = append(p.Members, member)
 	}
-	for _, a := range t.GetAssignments() {
-		p.Partitions = append(p.Partitions, s.partitionSnapshot(t, a, status))
+	for _, partition := range labcluster.Partitions(s.w, s.w.Running) {
+		p.Partitions = append(p.Partitions, partitionSnapshot(partition, status))
 	}
 	status.Word = apitypes.Healthy
 	switch {
@@ -101,40 +101,23 @@ func holds(a *messages.Assignment, nodeID string) bool {
 	return slices.ContainsFunc(a.GetReplicas(), func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == nodeID })
 }
 
-// partitionSnapshot describes one partition and counts it in the status.
-func (s *stage) partitionSnapshot(t *messages.Table, a *messages.Assignment, status *operator.ClusterStatus) overview.Partition {
-	master := s.w.MasterOf(a.GetPartition())
-	p := overview.Partition{ID: a.GetPartition(), State: "ok"}
-	up := 0
-	for _, r := range a.GetReplicas() {
-		node := s.w.NodeIndex(r.GetNodeId())
-		replica := overview.Replica{Node: ring.NameOf(t, r.GetNodeId()), Role: apitypes.RoleSlave, Up: node >= 0 && s.w.Running(node)}
-		if replica.Up {
-			up++
+// partitionSnapshot converts a partition for the dashboard, and counts it in the status.
+func partitionSnapshot(from labcluster.Partition, status *operator.ClusterStatus) overview.Partition {
+	p := overview.Partition{ID: from.ID, State: from.State, Master: from.Master, Target: from.Target}
+	complete := true
+	for _, r := range from.Replicas {
+		replica := overview.Replica{Node: r.Node, Role: apitypes.RoleSlave, Up: r.Up}
+		if r.Node == from.Master {
+			replica.Role = apitypes.RoleMaster
 		}
-		if node == master && master >= 0 {
-			replica.Role, p.Master = apitypes.RoleMaster, replica.Node
-		}
+		complete = complete && r.Up
 		p.Replicas = append(p.Replicas, replica)
-	}
-	for _, r := range a.GetTarget() {
-		p.Target = append(p.Target, ring.NameOf(t, r.GetNodeId()))
-	}
-	switch {
-	case 2*up <= len(a.GetReplicas()):
-		p.State = "no majority"
-	case p.Master == "":
-		p.State = "no master"
-	case len(p.Target) > 0:
-		p.State = "moving"
-	case up < len(a.GetReplicas()):
-		p.State = "copy missing"
 	}
 	if p.ID > 0 {
 		if p.Master != "" {
 			status.WithMaster++
 		}
-		if up == len(a.GetReplicas()) {
+		if complete {
 			status.FullyReplicated++
 		}
 	}

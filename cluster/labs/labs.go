@@ -8,26 +8,26 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/labcluster"
 )
 
 // Lab is one scripted simulation.
 type Lab struct {
 	Name, Title string
 
-	nodes, partitions, replicas int
-	script                      func(s *stage)
+	script func(s *stage)
 }
 
 // All returns the labs in the order in which to take them.
 func All() []*Lab {
 	return []*Lab{
-		{"failover", "Replication and failover", 3, 8, 3, failover},
-		{"hashing", "Consistent hashing", 3, 24, 1, hashing},
-		{"partitions", "Coordinators and partitions", 3, 6, 3, partitions},
-		{"split", "Network splits", 5, 6, 5, split},
-		{"supervision", "Supervision", 3, 4, 3, supervision},
-		{"linearizability", "Linearizability", 3, 1, 3, linearizability},
-		{"escalation", "Supervision trees", 3, 4, 3, escalation},
+		{"failover", "Replication and failover", failover},
+		{"hashing", "Consistent hashing", hashing},
+		{"partitions", "Coordinators and partitions", partitions},
+		{"split", "Network splits", split},
+		{"supervision", "Supervision", supervision},
+		{"linearizability", "Linearizability", linearizability},
+		{"escalation", "Supervision trees", escalation},
 	}
 }
 
@@ -66,12 +66,12 @@ type Recording struct {
 // Run runs the lab. An error means that the cluster violated a guarantee, a bug.
 func (l *Lab) Run(seed uint64) (*Recording, error) {
 	s := &stage{recording: &Recording{}, behavior: kitchen()}
-	result := sim.Run(sim.Config{
-		Seed: seed, Nodes: l.nodes, Partitions: l.partitions, Replicas: l.replicas, SeparateLogs: true,
-		Behaviors: append(factory(), s.behavior), OpsMax: 1 << 30,
-	}, func(w *sim.World) {
+	cfg, _ := labcluster.Config(l.Name)
+	cfg.Seed = seed
+	cfg.Behaviors = append(factory(), s.behavior)
+	result := sim.Run(cfg, func(w *sim.World) {
 		s.w = w
-		s.form()
+		labcluster.Form(w)
 		w.Go(s.film)
 		l.script(s)
 		s.over = true

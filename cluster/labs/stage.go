@@ -48,11 +48,6 @@ func (s *stage) until(condition func() bool) time.Duration {
 	return s.w.Now() - began
 }
 
-// form waits until the cluster has formed and every partition has a master and all replicas.
-func (s *stage) form() {
-	s.until(func() bool { return s.w.Placed() == "" && len(s.masterless()) == 0 })
-}
-
 // masterless returns the partitions without a master.
 func (s *stage) masterless() []uint64 {
 	var list []uint64

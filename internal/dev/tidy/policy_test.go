@@ -40,7 +40,7 @@ var layers = []layer{
 	{name: "node", packages: []string{"cluster/...", "cluster/internal/verify/record", "internal/devclock", "internal/pointintime"}},
 	{name: "verification", packages: []string{
 		"cluster/internal/verify/...", "cluster/sim/...", "cluster/chaos/...", "cluster/audit", "cluster/consistency",
-		"cluster/coverage", "cluster/labs",
+		"cluster/coverage", "cluster/labs", "internal/labcluster", "internal/playground/...",
 	}},
 	{name: "commands", packages: []string{"cmd/..."}},
 	{name: "programs", packages: []string{"examples/...", "cmd/ringmaster"}},
