@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import { get, post, query } from "../api";
 import { Chart, retryable, succeeded } from "../chart";
 import { about, failover, health, latest, load, members, node, now, partitions, rates } from "../cluster";
+import { FaultButtons } from "../faults";
 import { interval, number, plural } from "../format";
 import { Ago, Command, Failure, Panel, Status, attempt, cli, confirm, here, useLoad } from "../parts";
 import { Ring } from "../ring";
@@ -25,6 +26,8 @@ const faults: Record<string, { verb: string; dangerous?: boolean }> = {
   slow: { verb: "Slow down" },
   heal: { verb: "Heal" },
 };
+
+const buttons = Object.entries(faults).map(([name, { verb }]) => ({ name, verb }));
 
 export function Chaos() {
   const state = useLoad<{ nodes: Fault[] }>("chaos", (signal) => get("/v1/chaos/nodes", { signal }));
@@ -98,15 +101,7 @@ export function Chaos() {
                 {
                   title: "Faults",
                   wide: true,
-                  cell: (m) => (
-                    <span class="actions">
-                      {Object.keys(faults).map((name) => (
-                        <button key={name} type="button" aria-label={`${faults[name]!.verb} ${m.name}`} onClick={() => attempt(inject(m, name))}>
-                          {faults[name]!.verb}
-                        </button>
-                      ))}
-                    </span>
-                  ),
+                  cell: (m) => <FaultButtons node={m.name} buttons={buttons} inject={(name) => attempt(inject(m, name))} />,
                 },
               ]}
             />

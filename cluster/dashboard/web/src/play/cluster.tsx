@@ -1,0 +1,60 @@
+import { useRef } from "preact/hooks";
+import { Mark, Panel } from "../parts";
+import { Arrows, Caller, useShownHops } from "./call";
+import { NodeCard } from "./node";
+import { give } from "./player";
+import type { Frame } from "./types";
+
+/** Cluster draws the user's client, the nodes, and the user's call between them. */
+export function Cluster({ frame, nodesMax }: { frame: Frame; nodesMax: number }) {
+  const picture = useRef<HTMLDivElement>(null);
+  const shown = useShownHops(frame);
+  const full = frame.last || frame.nodes.length >= nodesMax;
+  return (
+    <Panel
+      title="Nodes"
+      class="machines"
+      aside={
+        <button type="button" aria-disabled={full} onClick={() => full || give("add")}>
+          Add a node
+        </button>
+      }
+    >
+      <div class="picture" ref={picture}>
+        <Caller frame={frame} shown={shown} />
+        <div class="cards">
+          {frame.nodes.map((n, i) => (
+            <NodeCard key={n.name} node={n} index={i} frame={frame} />
+          ))}
+        </div>
+        <Arrows hops={shown.drawn} picture={picture} />
+      </div>
+      {frame.partitions.some((p) => p.id > 0 && p.state === "no majority") && (
+        <p class="lesson">
+          <Mark level="warn" /> <b>Calls wait, on purpose.</b> A write is safe only on a majority of its copies, and too few are in
+          reach. Restart, resume or heal nodes to continue.
+        </p>
+      )}
+      <dl class="terms">
+        <div>
+          <dt>1, 2, 3…</dt> <dd>are partitions, each with a share of the accounts</dd>
+        </div>
+        <div>
+          <dt class="chip master">master</dt> <dd>runs the code of one partition</dd>
+        </div>
+        <div>
+          <dt class="chip">slave</dt> <dd>keeps a copy, and can take over</dd>
+        </div>
+        <div>
+          <dt>coordinators</dt> <dd>pass calls to the masters</dd>
+        </div>
+        <div>
+          <dt>ring owner</dt> <dd>assigns partitions to nodes</dd>
+        </div>
+        <div>
+          <dt>supervisor</dt> <dd>restarts any of them that fails</dd>
+        </div>
+      </dl>
+    </Panel>
+  );
+}

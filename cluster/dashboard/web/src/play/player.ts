@@ -1,0 +1,135 @@
+// The run on the page: its link, its clock, and the requests that keep the frame at that clock.
+import { batch, signal } from "@preact/signals";
+import type { Level } from "../parts";
+import { connect } from "./simulator";
+import type { Reply } from "./types";
+
+export const ticksPerSecond = 10;
+export const seconds = (tick: number) => `${(tick / ticksPerSecond).toFixed(1)} s`;
+
+export const reply = signal<Reply | undefined>(undefined);
+export const playing = signal(true);
+export const speed = signal<"0.25" | "1">("1");
+/** position is the tick to show. The frame is behind it while the simulator catches up. */
+export const position = signal(0);
+/** replayEnd is where the opened link ends, until the user takes over or gets there. */
+export const replayEnd = signal(0);
+export const notice = signal<{ level: Level; text: string } | undefined>(undefined);
+/** failure is why the page can't continue. */
+export const failure = signal("");
+
+/** lagMax is how many ticks the clock may run ahead of the frame. On a slow machine, time then passes more slowly. */
+export const lagMax = 5;
+// Longer links are damaged anyway, and the simulator says so.
+const linkMax = 9000;
+
+let link = "";
+/** opened counts the links so far, and is answered once the newest has a reply. */
+let opened = 0;
+let answered = -1;
+/** partial is the part of a tick that has passed since position. */
+let partial = 0;
+const commands: string[] = [];
+
+/** open shows the run of a link from its beginning. */
+export function open(next: string) {
+  link = next.slice(0, linkMax);
+  opened++;
+  commands.length = 0;
+  batch(() => {
+    seek(0);
+    replayEnd.value = 0;
+    notice.value = undefined;
+    playing.value = true;
+  });
+}
+
+/** seek moves the clock, and stops it. */
+export function seek(tick: number) {
+  partial = 0;
+  position.value = Math.max(0, tick);
+  playing.value = false;
+}
+
+/** give queues a command, such as "kill.n2". It replaces the rest of a rewound run. */
+export function give(command: string) {
+  if (!reply.value?.frame.last) commands.push(command);
+}
+
+/** remember puts the link into the address bar. Each change adds to the browser's history, so frames alone don't. */
+export const remember = () => history.replaceState(null, "", `#${link}`);
+
+function openAddress() {
+  const text = location.hash.slice(1);
+  try {
+    open(decodeURIComponent(text));
+  } catch {
+    open(text);
+  }
+}
+
+/** run keeps the frame at the clock, until the simulator fails. */
+export async function run(): Promise<void> {
+  openAddress();
+  addEventListener("hashchange", openAddress);
+  try {
+    const ask = connect();
+    for (let last = performance.now(); ; ) {
+      const now = performance.now();
+      advance(now - last);
+      last = now;
+      const [command, tick, asked] = [commands.shift(), position.value, opened];
+      if (!command && answered === opened && reply.value?.frame.tick === tick) {
+        await new Promise((done) => setTimeout(done, 15));
+        continue;
+      }
+      const a = await ask({ link, tick, do: command });
+      if (asked === opened) batch(() => (a.error ? refuse(a.error, command) : accept(a, command ? tick : undefined)));
+    }
+  } catch (error) {
+    failure.value = error instanceof Error ? error.message : String(error);
+  }
+}
+
+/** advance lets real time pass. A hidden page waits. */
+function advance(ms: number) {
+  const frame = reply.value?.frame;
+  if (!frame || answered !== opened || !playing.value || document.hidden) return;
+  partial += (ms / 1000) * ticksPerSecond * Number(speed.value);
+  const whole = Math.floor(partial);
+  partial -= whole;
+  const limit = Math.min(frame.tick + lagMax, replayEnd.value || Number.POSITIVE_INFINITY);
+  position.value = Math.max(position.value, Math.min(position.value + whole, limit));
+}
+
+/** accept shows a reply. commandAt is the tick of its request's command. */
+function accept(a: Reply, commandAt?: number) {
+  const first = answered !== opened;
+  answered = opened;
+  link = a.link;
+  reply.value = a;
+  if (first) replayEnd.value = a.end;
+  if (commandAt !== undefined) {
+    position.value = commandAt + 1;
+    replayEnd.value = 0;
+    notice.value = undefined;
+  }
+  if (commandAt !== undefined || (first && location.hash)) remember();
+  if (replayEnd.value > 0 && a.frame.tick >= replayEnd.value) {
+    replayEnd.value = 0;
+    playing.value = false;
+    notice.value = { level: "note", text: "The replay ends here. Press Play to continue it yourself." };
+  }
+  if (a.differs) notice.value = { level: "warn", text: "This run differs from the link's, because another build of Ringmaster made it." };
+  if (a.frame.last && position.value >= a.frame.tick) seek(a.frame.tick);
+}
+
+function refuse(why: string, command?: string) {
+  let text = `${why[0]?.toUpperCase()}${why.slice(1)}.`;
+  if (answered !== opened) {
+    if (!link) throw new Error(text);
+    open("");
+    text += " Here is a new run instead.";
+  } else if (!command) seek(reply.value?.frame.tick ?? 0);
+  notice.value = { level: "warn", text };
+}
