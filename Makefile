@@ -147,17 +147,18 @@ checktypescript: $(CLIENTS) ## check the TypeScript package: types, lint, size, 
 	  npx esbuild --bundle --minify --format=esm --external:react | gzip -9 | wc -c) && \
 	  echo "the client and its hooks have $$size bytes, minified and compressed; the limit is 14,000" && [ $$size -gt 1000 -a $$size -lt 14000 ]
 
-dashboard: $(DASHBOARD) ## build the dashboard into cluster/dashboard/dist
+dashboard: $(DASHBOARD) ## build the dashboard and the page of 'lab --play' into their folders dist
 	cd cluster/dashboard/web && npm run --silent check && npm run --silent build
 
 checkdashboard: $(DASHBOARD) ## check the dashboard's types, and that its build matches its source
 	cd cluster/dashboard/web && npm run --silent check && npm run --silent build -- --check
 
-screenshots: $(DASHBOARD) ## take the manual's screenshots of the dashboard
-	cd cluster/dashboard/web && node test/screenshots.mjs
+screenshots: docs ## take the manual's screenshots of the dashboard, and record the playground; needs img2webp
+	cd cluster/dashboard/web && node test/screenshots.mjs && node test/play/recording.mjs
 
-docs: docs/$(INSTALLED) ## build the manual as a site in bin/site; DOCS_BASE=/path/ sets its path on the server
+docs: docs/$(INSTALLED) $(DASHBOARD) ## build the site, with the playground, in bin/site; DOCS_BASE=/path/ sets its path on the server
 	cd docs && npm run --silent build
+	node cluster/dashboard/web/site.mjs bin/site/play
 
 ##@ Tests with browsers and other programs
 
@@ -167,6 +168,11 @@ LONG_PAGES ?= false
 
 dashboardtest: $(DASHBOARD) ## test the dashboard in Chromium, with generated data and real nodes
 	cd cluster/dashboard/web && npm test
+
+LINKS ?= 1
+playground: docs ## use the playground in Chromium, and compare the traces of LINKS=1 random links with the program's
+	go build -o bin/ringmaster-playground ./cmd/ringmaster
+	cd cluster/dashboard/web && LINKS=$(LINKS) node --test test/play/play.test.mjs
 
 clients: $(CLIENTS) $(SHOP) ## run the conformance suite, and call nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO_TEST) ./clients -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)

@@ -1,10 +1,10 @@
-# Publishes the manual on GitHub Pages. In the repository's settings, the source of Pages must be "GitHub Actions".
+# Publishes the manual and the playground on GitHub Pages. In the repository's settings, the source of Pages must be "GitHub Actions".
 name: Docs
 
 on:
   push:
     branches: [main]
-    paths: ["docs/**"]
+    paths: ["docs/**", "cluster/dashboard/web/**", "internal/playground/**", "cmd/version.go"]
   workflow_dispatch:
 
 permissions:
@@ -24,6 +24,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
       - uses: actions/setup-node@v6
         with:
           node-version: 22

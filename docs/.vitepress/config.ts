@@ -4,6 +4,9 @@ import { posix } from "node:path";
 import { type DefaultTheme, defineConfig, type MarkdownRenderer } from "vitepress";
 
 const repository = "https://github.com/ringmaster/ringmaster";
+const base = process.env.DOCS_BASE ?? "/";
+// 'make docs' adds the playground after this build. The pages link to the published one, which a reader of the repository can open.
+const playground = "https://ringmaster.github.io/ringmaster/play/";
 
 /** Returns the sections and pages of the manual's index. */
 function sidebar(): DefaultTheme.SidebarItem[] {
@@ -31,6 +34,12 @@ function adaptLinks(md: MarkdownRenderer): void {
   md.core.ruler.push("repository_links", ({ tokens, env }) => {
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
       const href = token.attrGet("href");
+      if (href === playground) {
+        token.attrSet("href", `${base}play/`);
+        token.attrSet("target", "_self"); // it is not a page of the router
+        token.attrSet("class", "playground");
+        continue;
+      }
       if (!href || /^(\w+:|#)/.test(href)) continue;
       const target = posix.join("docs", posix.dirname(env.relativePath ?? ""), href);
       const isPage = /^docs\/.*\.md(#|$)/.test(target);
@@ -60,7 +69,7 @@ function keepFiguresTogether(md: MarkdownRenderer): void {
 export default defineConfig({
   title: "Ringmaster",
   description: "Actors that keep their state when machines die",
-  base: process.env.DOCS_BASE ?? "/",
+  base,
   outDir: "../bin/site",
   rewrites: onSite,
   ignoreDeadLinks: "localhostLinks",
@@ -72,6 +81,10 @@ export default defineConfig({
     config: (md) => md.use(adaptLinks).use(adaptCode).use(keepFiguresTogether),
   },
   themeConfig: {
+    nav: [
+      { text: "Playground", link: "/play/", target: "_self" },
+      { text: "Start", link: "/start" },
+    ],
     sidebar: sidebar(),
     outline: [2, 3],
     search: { provider: "local", options: { miniSearch: { searchOptions: { combineWith: "AND" } } } },
