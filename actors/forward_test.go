@@ -90,7 +90,8 @@ func (d *desk) want(what string, in actors.Input, want string) {
 func forwardToB(tx deskTx, m deskText) (deskText, error) { return serve.Forward(tx, "b", m) }
 
 func TestHandlerMustReturnWhatForwardReturns(t *testing.T) {
-	const unchanged = "failed: Serve of desk/a: after Forward, the handler and any function of actors.Around must return its result unchanged"
+	const unchanged = "failed: Serve of desk/a: after Forward, the handler and any function of actors.Around " +
+		"must return its result unchanged"
 	for name, c := range map[string]struct {
 		after deskHandler
 		want  string

@@ -34,6 +34,8 @@ var bars = []bar{
 	{"Transfers among 10 accounts", "PostgreSQL", "Contended transactions", "| 10 accounts | 256 |", "times PostgreSQL"},
 	{"Transfers by a single caller", "etcd", "Transactions beside etcd and PostgreSQL", "| 10,000 | 1 |", "ratio"},
 	{"Index lookups", "PostgreSQL", "The price of each effect", "| `lookup` |", "ratio"},
+	{"TPC-C's load, an actor per warehouse", "PostgreSQL", "TPC-C", "| `whole` |", "ratio"},
+	{"TPC-C's load, an actor per row", "PostgreSQL", "TPC-C", "| `rows` |", "ratio"},
 	{"Ping-pong of two actors", "Proto.Actor, in memory", "Actor programs beside Proto.Actor", "| `pingpong:", "ratio"},
 	{"Messages to one actor", "Proto.Actor, in memory", "Actor programs beside Proto.Actor", "| `counting:", "ratio"},
 }
