@@ -89,7 +89,7 @@ func (n *narrator) command(c command, f *frame) {
 	case heal:
 		n.say(toneNote, "%s is connected again, and catches up.", name)
 	case add:
-		n.say(toneNote, "A new node starts, and finds the cluster by gossip. The ring owner will move a share of the replicas to it.")
+		n.say(toneNote, "A new node starts, and looks for the cluster by gossip. Once it has joined, the ring owner moves replicas to it.")
 	}
 }
 
@@ -157,7 +157,7 @@ func (n *narrator) placement(old, f *frame) {
 	}
 	n.elected = slices.DeleteFunc(n.elected, func(id uint64) bool { return lacksMaster(f.Partitions[id]) }) // the next fault was faster
 	if len(n.elected) > 0 {
-		n.say(toneOK, "A master serves %s again. A majority has elected it. Replicas vote only for one that is as up to date as they are.",
+		n.say(toneOK, "Elections restore the service of %s. A master needs a majority, and replicas vote only for an up-to-date one.",
 			partitions(n.elected))
 	}
 	if len(n.handedOver) > 0 {

@@ -141,7 +141,7 @@ func TestLostMajorityIsExplained(t *testing.T) {
 		t.Errorf("without a majority: %+v, %v", f, p.Sentences)
 	}
 	p.seek(80)
-	if f := p.Frame; !p.says("A master serves") || f.Waiting != 0 || !f.Call.Done || len(f.Violated) > 0 {
+	if f := p.Frame; !p.says("Elections restore") || f.Waiting != 0 || !f.Call.Done || len(f.Violated) > 0 {
 		t.Errorf("with a majority again: %+v, %v", f, p.Sentences)
 	}
 }

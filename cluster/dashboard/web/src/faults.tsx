@@ -7,6 +7,9 @@ export interface FaultButton {
   class?: string;
 }
 
+/** isRepeatedClick is true for the second half of a double click, which would undo or repeat the first. */
+export const isRepeatedClick = (e: MouseEvent) => e.detail > 1;
+
 /** FaultButtons are those of one node, on the Chaos page and in the playground. A button may change its verb and keep the focus. */
 export const FaultButtons = ({ node, buttons, inject }: { node: string; buttons: FaultButton[]; inject: (name: string) => void }) => (
   <span class="actions">
@@ -17,7 +20,7 @@ export const FaultButtons = ({ node, buttons, inject }: { node: string; buttons:
         class={b.class}
         aria-label={`${b.verb} ${node}`}
         aria-disabled={b.disabled}
-        onClick={() => b.disabled || inject(b.name)}
+        onClick={(e) => b.disabled || isRepeatedClick(e) || inject(b.name)}
       >
         {b.verb}
       </button>

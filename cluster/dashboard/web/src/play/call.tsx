@@ -53,7 +53,7 @@ export function Caller({ frame: { call, last }, shown }: { frame: Frame; shown: 
         Send a call
       </button>
       <p role="status">
-        {!call && "Charge an order to your own account, and follow the call in slow motion."}
+        {!call && "Charge an order to your own account, and then watch a slow replay of the call."}
         {shown.count > 0 && <b>{shown.count}. </b>}
         {hops[shown.count - 1]?.text}
         {open && shown.count === hops.length && <b> The call is waiting…</b>}

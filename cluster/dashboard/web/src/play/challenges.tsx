@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { Status } from "../parts";
-import { open } from "./player";
+import { switchTo } from "./player";
 import type { Reply } from "./types";
 
 /** Challenges tells the user what to try, and when they have done it. */
@@ -10,13 +10,13 @@ export function Challenges({ reply: { challenges, challenge, frame } }: { reply:
   const tabs = useRef<HTMLDivElement>(null);
   const proceed = () => {
     tabs.current?.querySelectorAll("button")[challenge + 1]?.focus(); // the pressed button is about to go
-    if (next) open(next.start);
+    if (next) switchTo(next.start);
   };
   return (
     <section class="panel challenges" aria-label="Challenges">
       <div class="choice" role="group" aria-label="Challenge" ref={tabs}>
         {challenges.map((c, i) => (
-          <button key={c.title} type="button" aria-pressed={i === challenge} onClick={() => open(c.start)}>
+          <button key={c.title} type="button" aria-pressed={i === challenge} onClick={() => switchTo(c.start)}>
             {i + 1}. {c.title}
           </button>
         ))}
@@ -39,7 +39,7 @@ export function Challenges({ reply: { challenges, challenge, frame } }: { reply:
         <details key={challenge}>
           <summary>Hint</summary>
           {current.hint}{" "}
-          <button type="button" onClick={() => open(current.solution)}>
+          <button type="button" onClick={() => switchTo(current.solution)}>
             Watch the solution
           </button>
         </details>

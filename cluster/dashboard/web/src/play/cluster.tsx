@@ -1,4 +1,5 @@
 import { useRef } from "preact/hooks";
+import { isRepeatedClick } from "../faults";
 import { Mark, Panel } from "../parts";
 import { Arrows, Caller, useShownHops } from "./call";
 import { NodeCard } from "./node";
@@ -15,8 +16,8 @@ export function Cluster({ frame, nodesMax }: { frame: Frame; nodesMax: number })
       title="Nodes"
       class="machines"
       aside={
-        <button type="button" aria-disabled={full} onClick={() => full || give("add")}>
-          Add a node
+        <button type="button" aria-disabled={full} onClick={(e) => full || isRepeatedClick(e) || give("add")}>
+          {frame.nodes.length >= nodesMax ? `Limit: ${nodesMax} nodes` : "Add a node"}
         </button>
       }
     >

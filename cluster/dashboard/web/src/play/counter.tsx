@@ -28,7 +28,7 @@ export function Counter({ frame: { writes, waiting, violated }, defect }: { fram
             The checker finds {plural(violated.length, "broken guarantee")}.{" "}
             {!defect && <b>That is a bug in Ringmaster: please report this run's link.</b>}
           </summary>
-          {violated.join("; ")}
+          {violated.map((guarantee) => `Broken: ${guarantee}.`).join(" ")}
         </details>
       ) : (
         <p class="hint">Counted by the simulator's checker.</p>

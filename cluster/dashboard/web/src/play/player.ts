@@ -44,6 +44,13 @@ export function open(next: string) {
   });
 }
 
+/** switchTo opens a link as a new entry of the browser's history, so that Back returns to the current run. */
+export function switchTo(next: string) {
+  remember();
+  history.pushState(null, "", `#${next}`);
+  open(next);
+}
+
 /** seek moves the clock, and stops it. */
 export function seek(tick: number) {
   partial = 0;
@@ -106,6 +113,8 @@ function advance(ms: number) {
 function accept(a: Reply, commandAt?: number) {
   const first = answered !== opened;
   answered = opened;
+  const before = reply.value?.frame;
+  const concluded = a.frame.verdict !== before?.verdict || a.frame.last !== before?.last;
   link = a.link;
   reply.value = a;
   if (first) replayEnd.value = a.end;
@@ -114,11 +123,11 @@ function accept(a: Reply, commandAt?: number) {
     replayEnd.value = 0;
     notice.value = undefined;
   }
-  if (commandAt !== undefined || (first && location.hash)) remember();
+  if (commandAt !== undefined || (first ? location.hash : concluded)) remember();
   if (replayEnd.value > 0 && a.frame.tick >= replayEnd.value) {
     replayEnd.value = 0;
     playing.value = false;
-    notice.value = { level: "note", text: "The replay ends here. Press Play to continue it yourself." };
+    notice.value = { level: "note", text: `The replay ends here.${a.frame.last ? "" : " Press Play to continue it yourself."}` };
   }
   if (a.differs) notice.value = { level: "warn", text: "This run differs from the link's, because another build of Ringmaster made it." };
   if (a.frame.last && position.value >= a.frame.tick) seek(a.frame.tick);

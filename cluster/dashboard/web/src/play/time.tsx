@@ -1,12 +1,12 @@
 import { Choice, Status } from "../parts";
-import { lagMax, open, playing, position, replayEnd, seconds, seek, speed, ticksPerSecond } from "./player";
+import { lagMax, notice, playing, position, replayEnd, seconds, seek, speed, switchTo, ticksPerSecond } from "./player";
 import type { Reply } from "./types";
 
 /** modeOf says why the cluster does not simply run, if so. */
 function modeOf({ frame, end }: Reply): string {
   if (position.value > frame.tick + lagMax) return `Simulating up to ${seconds(position.value)}…`;
   if (frame.last) return "The run has ended.";
-  if (frame.tick < end) return `${replayEnd.value ? "This is a replay" : "This is the past"}. A command takes over from here.`;
+  if (frame.tick < end) return `${replayEnd.value ? "This is a replay" : "This is the past"}. A command here discards everything later.`;
   return playing.value ? "" : "Time is stopped. Each command takes one step.";
 }
 
@@ -16,6 +16,7 @@ export function TimeBar({ reply }: { reply: Reply }) {
   const newest = sentences.at(-1);
   const toggle = () => {
     playing.value = !playing.value && !frame.last;
+    if (playing.value) notice.value = undefined;
   };
   return (
     <section class="time" aria-label="Time">
@@ -51,7 +52,7 @@ export function TimeBar({ reply }: { reply: Reply }) {
           speed.value = v;
         }}
       />
-      <button type="button" onClick={() => open(challenges[challenge]!.start)}>
+      <button type="button" onClick={() => switchTo(challenges[challenge]!.start)}>
         Start again
       </button>
     </section>

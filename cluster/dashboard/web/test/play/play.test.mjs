@@ -57,6 +57,17 @@ test("the keyboard is enough to charge an order twice", async () => {
   assert.deepEqual(errors, []);
 });
 
+test("a double click gives one command, and Back returns to the previous run", async () => {
+  await button("1. Lose a write").click();
+  await button("Kill n2").dblclick();
+  await button("Restart n2").waitFor();
+  await button("2. Lose one with a defect").click();
+  await button("Kill n2").waitFor();
+  await page.goBack();
+  assert.match(page.url(), /\/\/\d+\.kill\.n2\//);
+  await button("Restart n2").waitFor();
+});
+
 test("'lab --play' serves the same page, whose command replays the run", async (t) => {
   const lab = spawn(program, ["lab", "split", "--play", "--listen", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "inherit"] });
   t.after(() => lab.kill());
