@@ -3,7 +3,6 @@ package sim_test
 import (
 	"errors"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -42,7 +41,8 @@ func baton() *actors.Behavior {
 
 // A report shows a transaction's turns as they ran, and counts its rejection once, also if it takes several commits.
 func TestReportOfTransactions(t *testing.T) {
-	for _, tag := range []string{"", "{tag}"} {
+	// Without a tag, c shares the group of a, and so runs before b.
+	for tag, want := range map[string]string{"": "a c b a b full", "{tag}": "a b c a b full"} {
 		cfg := tiny(baton())
 		cfg.Partitions = 8
 		cfg.Nodes = 3
@@ -69,7 +69,7 @@ func TestReportOfTransactions(t *testing.T) {
 		for _, match := range regexp.MustCompile(`s  (?:Start|Take) of baton/(?:\{tag\})?(\w+)`).FindAllStringSubmatch(timeline, -1) {
 			order = append(order, match[1])
 		}
-		if want := []string{"a", "b", "c", "a", "b", "full"}; !slices.Equal(order, want) {
+		if strings.Join(order, " ") != want {
 			t.Errorf("the turns have the order %q, want %q:\n%s", order, want, timeline)
 		}
 		start, take := r.Coverage.Methods["baton.Start"], r.Coverage.Methods["baton.Take"]
