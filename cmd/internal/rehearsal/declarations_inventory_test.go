@@ -46,6 +46,7 @@ var notCompared = map[string]string{
 	"actors.NewBucket":      "handlers may create the token, so stored entries and sampled turns show a change",
 	"actors.NewDerived":     "nothing is stored, and sampled turns show another result",
 	"actors.Upgrade":        "it is code, which both rehearsals run",
+	"actors.Around":         "it is code, which sampled turns run like their handlers",
 	"actors.OnActivate":     "it can change nothing, and the rehearsal on a backup runs it",
 	"actors.OnPassivate":    "it can change nothing",
 	"actors.IdleAfter":      "a passivated actor loses nothing",
