@@ -94,12 +94,14 @@ func (s *shop) checkHistory(m *market) {
 	for range 2 { // --diff needs the previous turn, and the log may have dropped the earlier ones
 		s.do(p.run(s.t.Context(), s.client))
 	}
-	want := &apitypes.TransactionView{Actors: []string{"wallet/w0", "wallet/w1", "event/e0", "event/e1"}}
-	for _, actor := range want.Actors {
+	// The order of the later actors depends on their groups.
+	names := []string{"event/e0", "event/e1", "wallet/w0", "wallet/w1"}
+	want := ask[apitypes.HistoryView](s, "actor", "history", "wallet/w0", "--limit", "1").Turns[0].Transaction
+	if want.Actors[0] != "wallet/w0" || !slices.Equal(slices.Sorted(slices.Values(want.Actors)), names) {
+		s.t.Errorf("the transaction has the actors %q, want %q, starting with wallet/w0", want.Actors, names)
+	}
+	for _, actor := range names {
 		turns := ask[apitypes.HistoryView](s, "actor", "history", actor, "--limit", "200").Turns
-		if want.ID == "" {
-			want.ID = turns[0].Transaction.ID
-		}
 		if got := turns[0].Transaction; got.ID == "" || got.ID != want.ID || !slices.Equal(got.Actors, want.Actors) {
 			s.t.Errorf("the newest turn of %s has the transaction %+v, want %+v", actor, got, want)
 		}
@@ -111,7 +113,7 @@ func (s *shop) checkHistory(m *market) {
 			seen[turn.Transaction.ID] = true
 		}
 	}
-	s.expect("actor history wallet/w0 --limit 5", "TRANSACTION", want.ID+": wallet/w0, wallet/w1, event/e0, event/e1")
+	s.expect("actor history wallet/w0 --limit 5", "TRANSACTION", want.ID+": "+strings.Join(want.Actors, ", "))
 	s.expect("actor history event/e0 --limit 1 --diff", "Reserve by wallet/w0", "transaction "+want.ID, "->")
 }
 
