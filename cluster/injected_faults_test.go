@@ -74,7 +74,14 @@ func testFaultsIsolateNode(t *testing.T) {
 	}
 	waitFor(t, "n1 to be isolated", func() bool { return reachable(t, lone) == 0 })
 	for key := range 8 {
-		mustCall(t, other, string(rune('a'+key)), "Add", `{"delta":1}`)
+		// An election that needs a second round can last longer than a coordinator holds a call.
+		waitFor(t, "a new master to answer", func() bool {
+			status, reply := httpCall(t, other, string(rune('a'+key)), "Add", `{"delta":1}`, "")
+			if status != http.StatusOK && reply["code"] != "unavailable" {
+				t.Fatalf("Add on n2: status %d, %v", status, reply)
+			}
+			return status == http.StatusOK
+		})
 	}
 	if status, reply := httpCall(t, lone, "a", "Add", `{"delta":1}`, ""); status == http.StatusOK {
 		t.Errorf("the isolated node answered %v", reply)
