@@ -67,12 +67,16 @@ func remit(tx *accountTx, m *pb.Job) (reply *pb.Job, err error) {
 			if n > 0 {
 				job.Accounts = m.Accounts[:1]
 			}
-			reply, err = remitted.Forward(tx, to, job)
+			reply, err = passOn(tx, to, job)
 		case n > 0:
 			credit.Send(tx, to, job, actors.Atomic())
 		}
 	}
 	return reply, err
+}
+
+func passOn(tx *accountTx, to string, m *pb.Job) (*pb.Job, error) {
+	return remitted.Forward(tx, to, m)
 }
 
 // onRemitted books a credit. If the job names the first account, it forwards to that one.
@@ -81,7 +85,7 @@ func onRemitted(tx *accountTx, m *pb.Job) (*pb.Job, error) {
 		return nil, err
 	}
 	if len(m.Accounts) > 0 {
-		return remitted.Forward(tx, m.Accounts[0], creditOf(m, 0))
+		return passOn(tx, m.Accounts[0], creditOf(m, 0))
 	}
 	return Statement(m, tx.Actor().Key), nil
 }
