@@ -174,11 +174,11 @@ func TestAroundInQueries(t *testing.T) {
 		before func(deskCall) error
 		want   string
 	}{
-		"nothing":           {func(deskCall) error { return nil }, "caller=false time=false  <nil>"},
-		"reads the caller":  {func(c deskCall) error { c.Caller(); return nil }, "caller=true time=false  <nil>"},
-		"reads the time":    {func(c deskCall) error { c.Now(); return nil }, "caller=false time=true  <nil>"},
-		"rejects a caller":  {func(c deskCall) error { return actors.Reject(c.Caller().Name, "no") }, "caller=true time=false ann <nil>"},
-		"changes the state": {func(c deskCall) error { c.State.Value = "x"; return nil }, "caller=false time=false  failed: Show of desk/a"},
+		"nothing":           {func(deskCall) error { return nil }, "false,false  <nil>"},
+		"reads the caller":  {func(c deskCall) error { c.Caller(); return nil }, "true,false  <nil>"},
+		"reads the time":    {func(c deskCall) error { c.Now(); return nil }, "false,true  <nil>"},
+		"rejects a caller":  {func(c deskCall) error { return actors.Reject(c.Caller().Name, "no") }, "true,false ann <nil>"},
+		"changes the state": {func(c deskCall) error { c.State.Value = "x"; return nil }, "false,false  failed: Show of desk/a"},
 	} {
 		d := newDesk(t, echoOrFail, actors.Around(func(call deskCall, next actors.Next) (proto.Message, error) {
 			if err := c.before(call); err != nil {
@@ -187,7 +187,7 @@ func TestAroundInQueries(t *testing.T) {
 			return next()
 		}))
 		e, err := d.run(inspect.Name(), actors.Input{Caller: "ann", Claims: &messages.CallerClaims{}})
-		got := fmt.Sprintf("caller=%t time=%t %s %v", e.DependsOnCaller, e.DependsOnTime, e.Rejection.GetCode(), err)
+		got := fmt.Sprintf("%t,%t %s %v", e.DependsOnCaller, e.DependsOnTime, e.Rejection.GetCode(), err)
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: depends on the caller and the time, rejection, error: got %s, want %s", name, got, c.want)
 		}
