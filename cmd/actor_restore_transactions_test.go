@@ -1,16 +1,20 @@
 package cmd_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/bank"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -80,6 +84,26 @@ func TestRestoreOfActorsInTransactions(t *testing.T) {
 	b.wantSum(300)
 	b.expect(b.restore, 0, ": replaced 3; transactions: undid 2$")
 	b.wantAccounts(b.opened)
+}
+
+// The last actor's turn commits a transaction. The first actor logs its turn later, and the restore's time may lie between the two.
+func TestRestoreToTheMiddleOfTransaction(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	receiver := 2
+	for ring.Partition("account", strconv.Itoa(receiver), 2) == ring.Partition("account", "0", 2) {
+		receiver++
+	}
+	b := openArchivedBank(t, receiver+1)
+	b.pay(0, receiver, 30)
+	want := b.accounts()
+	var history apitypes.HistoryView
+	if err := json.Unmarshal([]byte(b.expect(fmt.Sprintf("actor history account/%d --limit 1 -o json", receiver), 0)), &history); err != nil {
+		t.Fatal(err)
+	}
+	b.pay(0, 1, 7)
+	b.expect("actor restore account --yes --at "+history.Turns[0].Time.Format(time.RFC3339Nano), 0, "; transactions: undid 1$")
+	b.wantAccounts(want)
 }
 
 func TestRestoreWithoutConditions(t *testing.T) {

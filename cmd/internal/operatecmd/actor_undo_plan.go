@@ -230,10 +230,12 @@ func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (pre
 		bytes += partBytes
 	}
 	s.memory.take(changeBytes + bytes)
+	// A transaction is selected as a whole. A restore keeps one that committed before its time, even if some turns follow that time.
+	alone := t.Transaction == nil && s.selects(part)
 	c := &change{
 		Part: part, transaction: t.Transaction, actor: a, position: position,
 		id: fmt.Sprintf("%d.%d", a.entry, a.inEntry), undoes: protocol.UndoneBy(t.Turn),
-		selected: inSelected || s.selects(part) || (s.repair != "" && part.Repair == s.repair),
+		selected: inSelected || alone || (s.repair != "" && part.Repair == s.repair),
 	}
 	if t.GetErasure() != nil {
 		a.erasure = c
