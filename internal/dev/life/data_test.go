@@ -164,13 +164,7 @@ func (l *life) restoreKind() {
 	moment := time.Now()
 	l.letWork(2)
 	l.finishWork()
-	restore := l.archive.withKeys("actor", "restore", app.Accounts, "--at", moment.Format(time.RFC3339Nano), "--delete-new", "--yes")
-	o := l.try(restore...)
-	if strings.Contains(o.stderr, "run the same command again") {
-		// Timers and sends outlast the callers, and the command skips an actor that changes meanwhile.
-		o = l.try(restore...)
-	}
-	l.must(o.err())
+	l.run(l.archive.withKeys("actor", "restore", app.Accounts, "--at", moment.Format(time.RFC3339Nano), "--delete-new", "--yes")...)
 	l.ledger.each(func(o *operation) {
 		if o.endedBefore(moment.Add(-clockMargin)) {
 			return
