@@ -98,7 +98,8 @@ func TestRestoreToTheMiddleOfTransaction(t *testing.T) {
 	b.pay(0, receiver, 30)
 	want := b.accounts()
 	var history apitypes.HistoryView
-	if err := json.Unmarshal([]byte(b.expect(fmt.Sprintf("actor history account/%d --limit 1 -o json", receiver), 0)), &history); err != nil {
+	out := b.expect(fmt.Sprintf("actor history account/%d --limit 1 -o json", receiver), 0)
+	if err := json.Unmarshal([]byte(out), &history); err != nil {
 		t.Fatal(err)
 	}
 	b.pay(0, 1, 7)
