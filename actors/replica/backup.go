@@ -80,10 +80,11 @@ func (r *Replica) committedLog(reply func(*messages.CommittedLog)) {
 	}
 	now, _ := r.env.Cfg.ClusterTime()
 	m.Confirm(func(confirmed bool) {
-		if !confirmed {
-			now = 0
+		var complete int64
+		if confirmed {
+			complete = m.CommittedUntil(now)
 		}
-		reply(r.member.CommittedLog(now))
+		reply(r.member.CommittedLog(complete))
 	})
 }
 

@@ -250,6 +250,15 @@ func (m *Master) Confirm(then func(confirmed bool)) {
 	m.backups.confirm(func(problem string) { then(problem == "") })
 }
 
+// CommittedUntil limits a time to before the oldest uncommitted entry. A replay of the archive stops at the first segment that
+// is complete for its time, so a later segment must not have an entry of that time.
+func (m *Master) CommittedUntil(now int64) int64 {
+	if inFlight := m.pipeline.inFlight; len(inFlight) > 0 {
+		return min(now, inFlight[0].entry.GetTime()-1)
+	}
+	return now
+}
+
 // reportPause reports to the driver that the partition is paused.
 func (bs *backups) reportPause(h *hold, problem string) {
 	if h.answered {

@@ -179,6 +179,17 @@ func TestOnlyAServingMasterIsConfirmed(t *testing.T) {
 	p.want("answers", got, "[true false false]")
 }
 
+func TestArchiveIsCompleteOnlyUpToAnUncommittedEntry(t *testing.T) {
+	p := newProbe(t)
+	p.log.holdEntries = true
+	p.run(p.script("a"))
+	proposed := p.lastEntry().GetTime()
+	p.want("an earlier time", p.CommittedUntil(proposed-5), proposed-5)
+	p.want("a later time", p.CommittedUntil(proposed+5), proposed-1)
+	p.release()
+	p.want("after the commit", p.CommittedUntil(proposed+5), proposed+5)
+}
+
 // viewCountingStore counts its open snapshots.
 type viewCountingStore struct {
 	rows.Store
