@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -118,6 +119,21 @@ func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table,
 		alerts = append(alerts, alert)
 	}
 	return alerts
+}
+
+// gossipKeyAlerts reports linked members that gossip cannot reach because of their keys. Calls still work, so nothing else shows it.
+// The message names no node, so that a cluster's status has it once.
+func gossipKeyAlerts(unreached map[string]error, linked []string, table *messages.Table) []apitypes.Alert {
+	if !slices.ContainsFunc(table.GetMembers(), func(m *messages.Member) bool {
+		return errors.Is(unreached[m.GetGossipAddress()], gossip.ErrKeyMismatch) && slices.Contains(linked, m.GetNodeId())
+	}) {
+		return nil
+	}
+	return []apitypes.Alert{{
+		Name: "gossip_key_mismatch", Degrades: true,
+		Message: "some members cannot gossip with each other, because their gossip keys differ",
+		Fix:     "find them with 'ringmaster keyring list', and give all nodes the same keys",
+	}}
 }
 
 // diskAlerts reports the node's own disk, and the full disks that make its masters reject

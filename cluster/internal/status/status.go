@@ -197,7 +197,9 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
 	status.Alerts = append(status.Alerts, crashAlerts(r.cfg.Self.GetName(), r.cfg.Crashes, r.cfg.Suspects, time.Now())...)
-	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())
+	unreached := r.cfg.Gossip.Problems()
+	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), unreached)
+	status.Alerts = append(status.Alerts, gossipKeyAlerts(unreached, s.Reachable, table)...)
 	if err := r.cfg.Failure(); err != nil {
 		status.Failure = err.Error()
 	}
