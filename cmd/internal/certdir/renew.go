@@ -1,6 +1,7 @@
 package certdir
 
 import (
+	"bytes"
 	"errors"
 	"path/filepath"
 	"strings"
@@ -76,40 +77,43 @@ func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
 }
 
 // FinishCA removes the previous CA, unless the directory still has a certificate from it or
-// confirm returns an error. It returns the name of the remaining CA, which confirm also gets.
-func (d *Dir) FinishCA(confirm func(issuer string) error) (string, error) {
+// confirm returns an error. It returns the name of the remaining CA, which confirm also gets,
+// and whether the directory had another one.
+func (d *Dir) FinishCA(confirm func(issuer string) error) (issuer string, removed bool, err error) {
 	authority, err := d.authority()
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
 	pairs, err := d.pairs()
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
-	issuer := authority.Certificate().Subject.String()
+	issuer = authority.Certificate().Subject.String()
 	for _, pair := range pairs {
 		c, err := certs.Load(pair.Dir, pair.owner)
 		if err != nil {
-			return "", exit.Errorf(exit.Usage, "%w", err)
+			return "", false, exit.Errorf(exit.Usage, "%w", err)
 		}
 		if leaf := c.Certificates[0].Leaf; leaf.Issuer.String() != issuer {
-			return "", exit.Errorf(exit.Usage, "%s was issued by the previous CA %s; run 'ringmaster certs renew%s' first",
+			return "", false, exit.Errorf(exit.Usage, "%s was issued by the previous CA %s; run 'ringmaster certs renew%s' first",
 				pair.File(), leaf.Issuer, d.Flag())
 		}
 	}
 	if err := confirm(issuer); err != nil {
-		return "", err
+		return "", false, err
 	}
+	before := authority
 	authority, err = certs.FinishRotation(d.Path)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
+	removed = before.Rotating() || !bytes.Equal(before.Roots(), authority.Roots())
 	for _, pair := range pairs {
 		if err := certs.WriteFile(filepath.Join(pair.Dir, certs.CAFile), authority.Roots()); err != nil {
-			return "", err
+			return "", false, err
 		}
 	}
-	return issuer, nil
+	return issuer, removed, nil
 }
 
 // Flag is the --certs-dir flag for suggested commands; empty for the default.

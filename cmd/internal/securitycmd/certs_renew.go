@@ -94,7 +94,7 @@ func renewalSteps(p *term.Page, d *certdir.Dir, pairs []certdir.Pair, rotating b
 }
 
 func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
-	issuer, err := d.FinishCA(func(issuer string) error {
+	issuer, removed, err := d.FinishCA(func(issuer string) error {
 		if d.force {
 			return nil
 		}
@@ -104,6 +104,27 @@ func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 		return err
 	}
 	p := env.Page()
+	if removed {
+		removalSteps(p, d, issuer)
+	} else {
+		p.Linef("No rotation is in progress: %s already has only the CA %s.", filepath.Join(d.Path, certs.CAFile), issuer)
+		p.Linef("To start one: ringmaster certs renew --ca%s", d.Flag())
+	}
+	if err := env.Write(p); err != nil {
+		return err
+	}
+	finished := func(n apitypes.NodeCAs) bool { return n.Issuer == issuer && len(n.Previous) == 0 }
+	// A repeated command still names the nodes that are behind.
+	step := "removed the previous CA"
+	if !removed {
+		step = "stopped accepting other CAs"
+	}
+	reportRotation(ctx, env, d, step, finished)
+	return nil
+}
+
+// removalSteps says which files and secrets the removal of the previous CA has outdated.
+func removalSteps(p *term.Page, d *certsRenewal, issuer string) {
 	p.Linef("%s has only the CA %s now.", filepath.Join(d.Path, certs.CAFile), issuer)
 	p.Linef("Running nodes that joined with a token or a cluster secret get it, too. Copy it to")
 	p.Linef("clients and to nodes that use --certs-dir: until then, they accept the previous CA.")
@@ -115,10 +136,4 @@ func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 			p.Linef("and start it with the current secret.")
 		}
 	}
-	if err := env.Write(p); err != nil {
-		return err
-	}
-	finished := func(n apitypes.NodeCAs) bool { return n.Issuer == issuer && len(n.Previous) == 0 }
-	reportRotation(ctx, env, d, "removed the previous CA", finished)
-	return nil
 }
