@@ -141,9 +141,13 @@ func (a *app) configExampleCommand() *cobra.Command {
 func (a *app) configCheckCommand() *cobra.Command {
 	var out cli.Output
 	c := &cobra.Command{
-		Use:     "check FILE",
-		Short:   "Report the mistakes in a configuration file",
-		Long:    "Reports every mistake with its line. Exits with 8 if there are any.",
+		Use:   "check FILE",
+		Short: "Report the mistakes in a configuration file",
+		Long: `Reports every mistake with its line. Exits with 8 if there are any.
+
+It works on any machine, because it opens no certificate, key or other file
+that the settings name. To check those, run 'ringmaster doctor --config FILE'
+on the node's machine.`,
 		Example: "  ringmaster config check node.yaml",
 		Args:    cli.Between(1, 1, "the name of a file"),
 		RunE: func(_ *cobra.Command, args []string) error {
