@@ -33,7 +33,7 @@ func createDirectory(path string) (*directory, error) {
 	if err := checkFree(path); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), directoryMode); err != nil {
+	if err := files.MakeDir(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("create the directory for the backup: %w", err)
 	}
 	partial, err := os.MkdirTemp(filepath.Dir(path), filepath.Base(path)+partialInfix)

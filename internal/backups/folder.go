@@ -51,7 +51,7 @@ func (f *Folder) Create(folder string) error {
 	if f.place.remote() {
 		return nil
 	}
-	return os.MkdirAll(f.path(folder), directoryMode)
+	return files.MakeDir(f.path(folder))
 }
 
 // Put writes a file, which appears only when it is complete and durable. It creates the file's directory, but

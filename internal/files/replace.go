@@ -20,7 +20,7 @@ func Replace(name string, content []byte, mode fs.FileMode) error {
 // ReplaceLike is [Replace] with the owner, group and mode of another file, if that exists.
 func ReplaceLike(name, like string, content []byte, mode fs.FileMode) (err error) {
 	dir := filepath.Dir(name)
-	if err := makeDir(dir); err != nil {
+	if err := MakeDir(dir); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(dir, "."+filepath.Base(name)+"-*")
@@ -79,15 +79,19 @@ func Create(name string, write func(io.Writer) error) (err error) {
 	return SyncDir(dir)
 }
 
-// makeDir creates a directory and its parents, for the owner of the nearest existing parent.
-func makeDir(dir string) error {
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
+// MakeDir creates a directory and its parents, for the owner of the nearest existing parent. The new names survive a power failure.
+func MakeDir(dir string) error { return makeDir(filepath.Clean(dir), SyncDir) }
+
+func makeDir(dir string, syncDir func(string) error) error {
+	const mode = 0o700
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == parent {
+		return os.MkdirAll(dir, mode) // it fails unless this is a directory
+	}
+	if err := makeDir(parent, syncDir); err != nil {
 		return err
 	}
-	if err := makeDir(filepath.Dir(dir)); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := os.MkdirAll(dir, mode); err != nil {
 		return err
 	}
 	d, err := os.Open(dir)
@@ -95,7 +99,14 @@ func makeDir(dir string) error {
 		return err
 	}
 	inheritOwner(d)
-	return d.Close()
+	if err := d.Close(); err != nil {
+		return err
+	}
+	// A user may be allowed to write to a parent, but not to open it.
+	if err := syncDir(parent); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return nil
 }
 
 // inheritOwner gives a new file of root to the owner of its directory.
@@ -103,12 +114,4 @@ func inheritOwner(f *os.File) {
 	if dir, err := os.Stat(filepath.Dir(f.Name())); err == nil && os.Geteuid() == 0 {
 		_ = copyOwner(f, dir, 0) // some file systems have no owners
 	}
-}
-
-// MakeDir creates a directory as [Replace] does, and makes its name survive a power failure.
-func MakeDir(dir string) error {
-	if err := makeDir(dir); err != nil {
-		return err
-	}
-	return SyncDir(filepath.Dir(filepath.Clean(dir)))
 }

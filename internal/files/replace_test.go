@@ -1,9 +1,11 @@
 package files
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -34,6 +36,32 @@ func TestReplace(t *testing.T) {
 	}
 	if all, err := os.ReadDir(filepath.Dir(dir)); err != nil || len(all) != 1 {
 		t.Errorf("after a failure the directory has %v, %v", all, err)
+	}
+}
+
+func TestMakeDirSyncsEachNewName(t *testing.T) {
+	top := t.TempDir()
+	dir := filepath.Join(top, "a", "b", "c")
+	// The second call finds the directory, and creates no name.
+	for _, want := range [][]string{{top, filepath.Join(top, "a"), filepath.Join(top, "a", "b")}, nil} {
+		var synced []string
+		err := makeDir(dir, func(parent string) error {
+			synced = append(synced, parent)
+			return nil
+		})
+		if err != nil || !slices.Equal(synced, want) {
+			t.Errorf("synced %q, %v; want %q", synced, err, want)
+		}
+	}
+	if err := makeDir(filepath.Join(top, "d"), func(string) error { return fs.ErrPermission }); err != nil {
+		t.Errorf("below a parent that can't be opened: %v", err)
+	}
+	file := filepath.Join(top, "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if MakeDir(file) == nil {
+		t.Error("a file counts as a directory")
 	}
 }
 

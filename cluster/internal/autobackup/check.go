@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
+	diskfiles "github.com/ringmaster/ringmaster/internal/files"
 )
 
 // markerPrefix begins the name of the file that shows whether nodes share a directory.
@@ -97,7 +98,7 @@ func (f *files) mark(ctx context.Context, dir string) (marker string, remove fun
 	marker = rand.Text()
 	path := filepath.Join(dir, markerPrefix+marker)
 	_, err := detach(ctx, f, func() (any, error) {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := diskfiles.MakeDir(dir); err != nil {
 			return nil, err
 		}
 		return nil, os.WriteFile(path, nil, 0o600)
