@@ -138,6 +138,25 @@ func TestMistakesAreRefused(t *testing.T) {
 	}
 }
 
+func TestVolumeNamesMustDiffer(t *testing.T) {
+	for values, refused := range map[string]bool{
+		`extraVolumes: [{ name: data }]`:                                      true,
+		`extraVolumes: [{ name: tmp }]`:                                       true,
+		`extraVolumes: [{ name: certs }]`:                                     true,
+		`extraVolumes: [{ name: a }, { name: a }]`:                            true,
+		`{ extraVolumes: [{ name: public-cert }], tls: { publicSecret: a } }`: true,
+		`{ extraVolumes: [{ name: pod-files }], zones: [a] }`:                 true,
+		// An installation may have a name that the chart needs only with other values.
+		`extraVolumes: [{ name: public-cert }, { name: pod-files }]`:   false,
+		`{ extraVolumes: [{ name: certs }], tls: { enabled: false } }`: false,
+	} {
+		_, err := release{}.render(t, parse(t, values))
+		if (err != nil) != refused || (refused && !strings.Contains(err.Error(), "already has a volume")) {
+			t.Errorf("%s: got %v", values, err)
+		}
+	}
+}
+
 func TestEnvOverridesOwnVariables(t *testing.T) {
 	own := statefulSet(t, render(t, nil)).Spec.Template.Spec.Containers[0].Env
 	for _, v := range own {

@@ -61,3 +61,18 @@ Takes a dict: root, the value's name, its text, and whether it is installed.
 image: {{ quote $image }}
 imagePullPolicy: {{ .Values.image.pullPolicy | default $policy }}
 {{- end }}
+
+{{- /*
+Refuses a name in extraVolumes that the pod already has. Kubernetes would ignore such a volume, or create no pod.
+*/ -}}
+{{- define "ringmaster.checkVolumes" -}}
+{{- $taken := dict "data" true "tmp" true "certs" .Values.tls.enabled "public-cert" .Values.tls.publicSecret -}}
+{{- $_ := set $taken "pod-files" (include "ringmaster.hasPodFiles" .) -}}
+{{- range .Values.extraVolumes -}}
+{{- $name := toString .name -}}
+{{- if get $taken $name -}}
+{{- fail (printf "extraVolumes: the pod already has a volume named %q; choose another name, also in extraVolumeMounts" $name) -}}
+{{- end -}}
+{{- $_ := set $taken $name true -}}
+{{- end -}}
+{{- end }}

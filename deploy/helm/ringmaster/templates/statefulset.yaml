@@ -1,6 +1,7 @@
 {{- $name := include "ringmaster.name" . -}}
 {{- $stopWait := include "ringmaster.wait" (list . "stopWaitSeconds" 600 "RINGMASTER_STOP_WAIT") -}}
 {{- $handover := include "ringmaster.wait" (list . "taskHandoverSeconds" 300 "RINGMASTER_TASK_HANDOVER") -}}
+{{- include "ringmaster.checkVolumes" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "ringmaster.metadata" (dict "root" .) | nindent 2 }}
