@@ -1,6 +1,7 @@
 package enroll
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
@@ -64,16 +65,27 @@ func (s *Server) isRevoked(c creator) bool {
 	return err == nil && s.Policy.Revoked(cert)
 }
 
+// parsedRules is an access file with its tokens.
+type parsedRules struct {
+	text   []byte
+	tokens []access.Token
+}
+
 // accessToken returns the token in force that has a hash, or nil.
 func (s *Server) accessToken(hash string) *access.Token {
 	text, _ := s.Policy.Shared()
-	file, err := access.Parse(text)
-	if err != nil {
-		return nil // the policy has parsed the same text
+	rules := s.rules.Load()
+	if rules == nil || !bytes.Equal(rules.text, text) {
+		file, err := access.Parse(text)
+		if err != nil {
+			return nil // the policy has parsed the same text
+		}
+		rules = &parsedRules{text, file.Tokens}
+		s.rules.Store(rules)
 	}
-	at := slices.IndexFunc(file.Tokens, func(t access.Token) bool { return hex.EncodeToString(t.Hash[:]) == hash })
+	at := slices.IndexFunc(rules.tokens, func(t access.Token) bool { return hex.EncodeToString(t.Hash[:]) == hash })
 	if at < 0 {
 		return nil
 	}
-	return &file.Tokens[at]
+	return &rules.tokens[at]
 }

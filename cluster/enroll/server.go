@@ -18,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -63,6 +64,8 @@ type Server struct {
 
 	// mu makes the changes of tokens atomic, so that a use cannot undo a revocation.
 	mu sync.Mutex
+	// rules is the access file that was parsed last, because a list of join tokens looks up the creator of each.
+	rules atomic.Pointer[parsedRules]
 }
 
 // NodeInfo is what new nodes need to know about the cluster.
