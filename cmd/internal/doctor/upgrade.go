@@ -24,6 +24,9 @@ func upgradeChecks(level uint32) (checks []check) {
 	if level < node.Level {
 		checks = append(checks, check{"upgrade: jobs", (*doctor).checkBackupJobs})
 	}
+	if !feature.Tunnels.At(level) { // 0.6.0 or earlier
+		checks = append(checks, checksFrom060...)
+	}
 	if !feature.Reconciliation.At(level) { // 0.5.0 or earlier
 		checks = append(checks, check{"upgrade: access", (*doctor).checkLimitedClients}, check{"upgrade: resets", (*doctor).checkResets})
 	}

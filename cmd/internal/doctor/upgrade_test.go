@@ -22,8 +22,9 @@ func expectFinding(t *testing.T, got Finding, result, end string) {
 }
 
 func TestUpgradeChecksFollowTheLevel(t *testing.T) {
+	const from060 = "upgrade: jobs, upgrade: address, upgrade: firewall, upgrade: feeds, upgrade: others"
 	for level, want := range map[uint32]string{
-		ring.Level5: "upgrade: jobs, upgrade: access, upgrade: resets", ring.Level6: "upgrade: jobs", node.Level: "",
+		ring.Level5: from060 + ", upgrade: access, upgrade: resets", ring.Level6: from060, node.Level: "",
 	} {
 		var names []string
 		for _, c := range upgradeChecks(level) {
