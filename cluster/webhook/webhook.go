@@ -37,7 +37,8 @@ type Event struct {
 	Subject string    `json:"subject,omitempty"`
 	Type    string    `json:"type"`
 	Time    time.Time `json:"time"`
-	// Data is the message as JSON. If the node cannot convert it, Binary has its protobuf encoding.
+	// Data is the message as JSON, with the fields that the posting node's program has.
+	// If the node cannot convert it, Binary has its protobuf encoding.
 	DataContentType string          `json:"datacontenttype"`
 	Data            json.RawMessage `json:"data,omitempty"`
 	Binary          []byte          `json:"data_base64,omitempty"`

@@ -55,7 +55,8 @@ func (n *secretNode) check(ctx context.Context) error {
 }
 
 // checkPeers fails if a node finds the secret outdated. Otherwise it returns their newest access file, if the secret's is older, so that
-// a new node never accepts a client that was revoked since the secret was printed.
+// a new node does not even show its status to a client that was revoked since the secret was printed. A firewall may prevent this, so
+// the node also refuses all other requests until it has joined and has the members' rules.
 func (n *secretNode) checkPeers(ctx context.Context, secret *certdir.Secret, peers []ownaddress.Peer) (accessFile string, err error) {
 	client, err := peerClient(secret)
 	if err != nil {
