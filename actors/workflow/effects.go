@@ -65,6 +65,8 @@ type ending struct {
 	attempts uint32
 	// canceled is set for a child that was canceled.
 	canceled bool
+	// replyLost is set for a call that has committed, and whose failure says that an erasure has removed the forwarded reply.
+	replyLost bool
 }
 
 // start adds a step to the journal, and requests its effect.
@@ -190,6 +192,9 @@ func (st *steps) finish(position int, e ending) {
 	s.Failure = e.failure
 	s.Arrival = st.arrival()
 	switch limit := limitsOf(feature.LongRuns.InRun(st.tx.State)); {
+	case e.replyLost:
+		// As with a result that is too large, the function gets the failure, but the step is done.
+		st.end(position, journal.Done, now, nil)
 	case e.failure != nil && compensation:
 		s.DueTime = stamp(st.tx.Now().Add(backoff.Delay(retryMin, undoRetryMax, s.GetAttempts()-1)))
 		st.changed(position)

@@ -6,6 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func TestCallGetsAForwardedReplyOrRejection(t *testing.T) {
@@ -27,13 +28,29 @@ func TestCallGetsAForwardedReplyOrRejection(t *testing.T) {
 	f.wantEnd("failed a refused")
 }
 
-// The command has taken effect, but the step has no result, so it counts as failed and has no compensation.
-func TestLostReplyFailsTheStep(t *testing.T) {
+// The command has taken effect, although the function gets no result. So has a compensation whose reply is lost.
+func TestCallWithALostReplyIsCompensatedOnce(t *testing.T) {
+	take := turnsOf(t, func(r *workflow.Run, _ Text) (Text, error) { return call(r, "a", undoCall("a")).Get() })
+	effects, info := take("Start", actors.Input{})
+	for _, step := range []string{"the call", "its compensation"} {
+		if len(effects.Sends) != 1 {
+			t.Fatalf("got the sends %v, want %s", effects.Sends, step)
+		}
+		send := effects.Sends[0]
+		effects, info = take(send.GetReplyTo(), actors.Input{CorrelationID: send.GetCorrelationId(), Failure: protocol.LostReply()})
+	}
+	if got := outcome(flow.Result(info)); got != "failed a reply_lost" || effects.Rejection != nil || len(effects.Sends) > 0 {
+		t.Errorf("the run has ended with %q, the rejection %v and the sends %v", got, effects.Rejection, effects.Sends)
+	}
+}
+
+func TestRejectionWithTheCodeOfALostReplyIsNotCompensated(t *testing.T) {
 	take := turnsOf(t, func(r *workflow.Run, _ Text) (Text, error) { return call(r, "a", undoCall("a")).Get() })
 	effects, _ := take("Start", actors.Input{})
 	send := effects.Sends[0]
-	effects, info := take(send.GetReplyTo(), actors.Input{CorrelationID: send.GetCorrelationId(), Failure: protocol.LostReply()})
-	if got := outcome(flow.Result(info)); got != "failed a reply_lost" || effects.Rejection != nil || len(effects.Sends) > 0 {
-		t.Errorf("the run has ended with %q, the rejection %v and the sends %v", got, effects.Rejection, effects.Sends)
+	rejection := &messages.Rejection{Code: protocol.LostReply().GetCode()}
+	effects, info := take(send.GetIfRejected().GetMethod(), actors.Input{CorrelationID: send.GetCorrelationId(), Failure: rejection})
+	if got := outcome(flow.Result(info)); got != "failed a reply_lost" || len(effects.Sends) > 0 {
+		t.Errorf("the run has ended with %q and the sends %v", got, effects.Sends)
 	}
 }

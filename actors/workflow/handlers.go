@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -119,6 +120,7 @@ func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) 
 func (h handlers) stepEnded(tx journal.Tx, result raw) (*emptypb.Empty, error) {
 	id := tx.CorrelationID()
 	e := ending{result: bytesOf(result), failure: turnFailure(tx), attempts: 1}
+	e.replyLost = e.failure != nil && tx.Failure().GetAbort() != messages.Abort_ABORT_UNSPECIFIED // see protocol.LostReply
 	if task := tx.Task(); task.ID != "" {
 		id, e.attempts = task.ID, uint32(task.Attempt)
 	}

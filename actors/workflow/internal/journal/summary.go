@@ -36,7 +36,7 @@ type Flags uint32
 const (
 	// IsOpen is the status Open.
 	IsOpen Flags = 1 << iota
-	// IsDone is the status Done, also of a step whose result was too large.
+	// IsDone is the status Done, also of a step whose result was too large or lost.
 	IsDone
 	// IsCanceled is the status Canceled.
 	IsCanceled
