@@ -130,3 +130,29 @@ func TestHistoryAndUndoKnowForwards(t *testing.T) {
 	s.expectOf(clerks(true), undo+" --if-different", cmd.ExitNotFound, "ran 20 turns .*would store the same data")
 	s.expectOf(clerks(false), undo+" --if-different", cmd.ExitNotFound, "7 turns would differ only in replies.*stored no wrong data")
 }
+
+func TestArchivedHistoryHidesErasedReplies(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	s := openShop(t, 1, cluster.Config{Partitions: clerkPartitions, SeparateLogs: true, Behaviors: []*actors.Behavior{clerks(true)}})
+	archived := " --since " + s.archive()
+	do := func(name, script string) {
+		if _, err := clerkDo.Call(t.Context(), s.local.Nodes()[0].Client(), clerkKey(name), wrapperspb.String(script)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	do("a1", "+b2 >c3 >d1")
+	do("e1", ">d1")
+	do("f1", "+d1 >b2")
+	s.expect("actor erase --yes clerk/"+clerkKey("d1"), 0)
+	do("g1", ">d1")
+	s.await("the archive", func() bool { return s.clerkHistory("g1", archived, map[string]bool{}) != "" })
+	for name, want := range map[string]string{
+		"a1": "ok the forwarded reply was erased >c3", "c3": "ok the forwarded reply was erased >d1",
+		"e1": "ok the forwarded reply was erased >d1", "b2": `ok "b2" ok "b2"`, "f1": `ok "b2" >b2`, "g1": `ok "d1" >d1`,
+	} {
+		if got := s.clerkHistory(name, archived, map[string]bool{}); got != want {
+			t.Errorf("history of %s: got %q, want %q", name, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -23,6 +24,8 @@ import (
 type archivedTurn struct {
 	apitypes.LoggedTurn
 	before turnview.State
+	// began is the time of its prepared turn, or else its own.
+	began time.Time
 }
 
 // readArchive returns the newest turns of the period.
@@ -40,9 +43,20 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 		return view, err
 	}
 	defer archive.Close()
-	from, to, err := h.period(ctx, archive)
-	if err != nil || to.Before(from) {
+	from, to, err := h.period(archive)
+	if err != nil {
 		return view, err
+	}
+	erased, err := h.readErasures(ctx, archive, from)
+	if err != nil {
+		return view, cli.ExplainBackupError(err)
+	}
+	if !erased.own.IsZero() { // as in a node's history
+		h.env.Say("the actor was erased at %s, so earlier turns are not shown", erased.own.Local().Format(time.DateTime))
+		from = erased.own.Add(time.Nanosecond)
+	}
+	if to.Before(from) {
+		return view, nil
 	}
 	var page []archivedTurn
 	var undecided *apitypes.LoggedTurn
@@ -53,14 +67,15 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 			undecided = &logged
 			return nil
 		}
+		began := t.Time
 		if t.GetDecides() && undecided != nil {
-			logged.Preparation = undecided.GetPrepared()
+			logged.Preparation, began = undecided.GetPrepared(), undecided.Time
 			undecided = nil
 		}
 		if (h.before > 0 && t.Index >= h.before) || protocol.RunsAgain(t.GetRejection()) {
 			return nil
 		}
-		page = append(page, archivedTurn{logged, turnview.State{Data: before.GetState(), Exists: before != nil, Known: true}})
+		page = append(page, archivedTurn{logged, turnview.State{Data: before.GetState(), Exists: before != nil, Known: true}, began})
 		// A page begins with a whole entry, because the next one is requested by index.
 		second := slices.IndexFunc(page, func(a archivedTurn) bool { return a.Index != page[0].Index })
 		if second > 0 && len(page)-second >= h.limit {
@@ -74,6 +89,7 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 	described := types.ForHistory()
 	for _, t := range slices.Backward(page) {
 		v := described.View(&t.LoggedTurn)
+		erased.hideReply(&v, t)
 		if h.diff || h.states {
 			described.AddChanges(&v, t.Turn, t.before, h.states)
 		}
@@ -103,9 +119,8 @@ func (h *history) checkCovered(archive *pointintime.Archive) error {
 	return nil
 }
 
-// period returns the part of the requested period that the archive has. Like a node's history, it begins after the
-// actor's last erasure.
-func (h *history) period(ctx context.Context, archive *pointintime.Archive) (from, to time.Time, err error) {
+// period returns the part of the requested period that the archive has.
+func (h *history) period(archive *pointintime.Archive) (from, to time.Time, err error) {
 	from = archive.Earliest()
 	to = archive.Latest()
 	h.env.Say("the archive reaches from %s to %s", from.Local().Format(time.DateTime), to.Local().Format(time.DateTime))
@@ -124,19 +139,40 @@ func (h *history) period(ctx context.Context, archive *pointintime.Archive) (fro
 			to = until
 		}
 	}
-	if err := h.checkCovered(archive); err != nil {
-		return from, to, err
-	}
-	var erased time.Time
-	err = archive.Erasures(ctx, from, func(t pointintime.Turn) error {
-		if t.GetKind() == h.id.Kind && t.GetKey() == h.id.Key && t.Time.After(erased) {
-			erased = t.Time
+	return from, to, h.checkCovered(archive)
+}
+
+// archivedErasures has the times of the last erasures. The archive keeps erased data, so a history must hide it.
+type archivedErasures struct {
+	own time.Time
+	// byTag is for all actors, by protocol.ActorTag.
+	byTag map[uint32]time.Time
+}
+
+func (h *history) readErasures(ctx context.Context, archive *pointintime.Archive, from time.Time) (*archivedErasures, error) {
+	e := &archivedErasures{byTag: map[uint32]time.Time{}}
+	return e, archive.Erasures(ctx, from, func(t pointintime.Turn) error {
+		if t.GetKind() == h.id.Kind && t.GetKey() == h.id.Key && t.Time.After(e.own) {
+			e.own = t.Time
+		}
+		if tag := protocol.ActorTag(t.GetKind(), t.GetKey()); t.Time.After(e.byTag[tag]) {
+			e.byTag[tag] = t.Time
 		}
 		return nil
 	})
-	if !erased.IsZero() {
-		h.env.Say("the actor was erased at %s, so earlier turns are not shown", erased.Local().Format(time.DateTime))
-		from = erased.Add(time.Nanosecond)
+}
+
+// hideReply removes a forwarded reply if the actor that gave it was erased later.
+func (e *archivedErasures) hideReply(v *apitypes.TurnView, t archivedTurn) {
+	if v.Reply == nil || v.Transaction == nil || v.Transaction.ForwardedTo == "" {
+		return
 	}
-	return from, to, cli.ExplainBackupError(err)
+	origin := t.GetReplyOrigin()
+	if origin == 0 { // the turn of a send names only its own receiver
+		kind, key, _ := strings.Cut(v.Transaction.ForwardedTo, "/")
+		origin = protocol.ActorTag(kind, key)
+	}
+	if e.byTag[origin].After(t.began) {
+		v.Reply, v.Message = nil, "the forwarded reply was erased"
+	}
 }
