@@ -35,7 +35,7 @@ import (
 
 // askOutcome answers with the outcome of a request, now or when it is committed.
 func (d *dedup) askOutcome(req *call.Request) {
-	if !d.tryOutcome(req) {
+	if !d.tryOutcome(req, false) {
 		d.outcomes = append(d.outcomes, req)
 	}
 }
@@ -46,7 +46,9 @@ func (d *dedup) tryOutcomes() {
 	waiting := d.outcomes
 	d.outcomes = nil
 	for _, req := range waiting {
-		d.askOutcome(req)
+		if !d.tryOutcome(req, true) {
+			d.outcomes = append(d.outcomes, req)
+		}
 	}
 }
 
@@ -59,13 +61,13 @@ func (d *dedup) dropOutcomes() {
 }
 
 // tryOutcome answers a question for an outcome. It returns false while the request runs, or while its answer
-// or fence is uncommitted.
-func (d *dedup) tryOutcome(req *call.Request) bool {
+// or fence is uncommitted. again is set if it has returned false before.
+func (d *dedup) tryOutcome(req *call.Request, again bool) bool {
 	ask := req.Call.GetQuestion().GetOutcome()
 	pt := d.ledger.partOf(req).Partition
 	id := d.sessions.knownID(pt, ask.GetRequest(), ask.GetKeyAlias())
 	s := d.sessions.get(pt, id.GetClient())
-	a, err := knownAnswer(pt, s, id)
+	a, err := knownAnswer(pt, s, id, again)
 	if err != nil {
 		d.ledger.answer(req, actors.ToReply(rows.ReadError(err)))
 		return true
@@ -111,9 +113,12 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 
 // knownAnswer finds the answer to a request. The row of an expired session is kept for a
 // while and is still valid.
-func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) (*apply.Answer, error) {
+func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID, again bool) (*apply.Answer, error) {
 	if a := s.Answers.Get(id.GetSequence()); a != nil || s.unreadable != nil {
 		return a, s.unreadable
+	}
+	if again && s.running.Get(id.GetSequence()) != nil {
+		return nil, nil // the row lacked the answer at first, and decoding it in each pass would starve the running requests
 	}
 	old, err := pt.StoredSession(s.Client)
 	if old == nil {

@@ -114,3 +114,29 @@ func TestPausedMasterWritesNoFence(t *testing.T) {
 	p.passes()
 	p.want("replies", got, "FAILED -")
 }
+
+type readCountingStore struct {
+	rows.Store
+	reads int
+}
+
+func (s *readCountingStore) Get(key []byte) ([]byte, bool, error) {
+	s.reads++
+	return s.Store.Get(key)
+}
+
+// Each pass tries the waiting questions again. A session's row is large, so reading it each time would starve the requests.
+func TestWaitingOutcomeReadsItsSessionOnce(t *testing.T) {
+	p := newProbe(t)
+	p.run(p.script("a").numbered(1, 1))
+	p.flush()
+	c := p.script("b").numbered(2, 1)
+	_, finish := p.occupy(c)
+	asked := p.run(probeCall{outcomeOf(c.Call)})
+	store := &readCountingStore{Store: p.store}
+	p.env.Cfg.Store = store
+	p.Propose()
+	p.want("further reads", store.reads, 0)
+	finish()
+	p.want("state", p.decodeOutcome(asked[0]).GetState(), "OUTCOME_STATE_COMMITTED")
+}
