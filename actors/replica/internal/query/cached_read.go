@@ -35,6 +35,19 @@ func (c *listCache) read(l *cachedList, s *search) (all portion, ok bool) {
 	return r.first()
 }
 
+// fillBeside loads a list's next gap beside a question that only some partitions answer. Without the cache, a filter with many
+// values takes a question for every few partitions. Together, they load so much that the next such list is fast.
+func (c *listCache) fillBeside(s *search) {
+	l := c.open(c.state.Partitions(), s.behavior, s.index)
+	if l == nil {
+		return
+	}
+	if _, found := l.set.FirstGap(l.all.From, l.all.To); found {
+		(&cachedRead{cache: c, list: l, search: s}).fill()
+		c.trim()
+	}
+}
+
 // count loads no range of its own, because the partitions count faster than they load. Repeated counts still complete the list.
 func (r *cachedRead) count() (all portion, ok bool) {
 	for _, span := range r.branches[0].Ranges {

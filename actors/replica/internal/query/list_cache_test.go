@@ -145,6 +145,22 @@ func TestScatteredLookupsCompleteTheList(t *testing.T) {
 	}
 }
 
+// The partitions need many questions for many values. If only the first one filled the cache, many such lists would be slow.
+func TestOneListWithManyValuesCompletesTheCache(t *testing.T) {
+	tb := newFilledGroup(t, 300, shared.Limits{ScanRows: 400})
+	var terms []string
+	for term := range 300 {
+		terms = append(terms, fmt.Sprint(term))
+	}
+	q := actors.ListQuery{Where: "message = a and term in (" + strings.Join(terms, ",") + ")", Limit: 1000}
+	all := &messages.FoundActors{}
+	tb.gather(all, q, 0, groupSize-1, nil)
+	l := tb.lists.lists[0]
+	if gap, found := l.set.FirstGap(l.all.From, l.all.To); found || len(all.GetActors()) != len(terms) {
+		t.Errorf("got %d actors, and the cache ends at %q", len(all.GetActors()), gap)
+	}
+}
+
 func TestFullCacheKeepsTheRangesThatAreRead(t *testing.T) {
 	tb := newFilledGroup(t, 600, shared.Limits{ScanRows: 400, ActivationBytes: 12_000})
 	newest := actors.ListQuery{OrderBy: "message", Descending: true, Limit: 5}

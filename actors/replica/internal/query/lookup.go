@@ -60,6 +60,8 @@ func (r *Reader) findIn(span []*apply.Partition, s *search) (found *messages.Fou
 	if cached := r.lists.open(span, s.behavior, s.index); cached != nil {
 		all, ok = r.lists.read(cached, s)
 		found.Index, covered = cached.ready, len(span)
+	} else if len(s.branches) > 1 && len(span) < r.state.Count() {
+		r.lists.fillBeside(s)
 	}
 	if !ok {
 		found.Index, _, err = r.declaredIndex(span[0], s.kind, s.index)
