@@ -60,6 +60,9 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 		return nil, err
 	}
 	list, err := p.read(ctx)
+	if err == nil && skipped < q.Offset {
+		list.Actors, list.Next = nil, "" // the list has ended before the page, so these actors were added or moved since
+	}
 	if err == nil && q.WithTotal && !q.CountOnly {
 		// A list that was read from its start to its end needs no count.
 		list.Total = uint64(skipped + len(list.Actors))

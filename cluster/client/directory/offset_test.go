@@ -92,6 +92,21 @@ func checkPage(t *testing.T, r *Reader, q actors.ListQuery, keys []string) *List
 	return page
 }
 
+// An actor that moves in the order looks like a new one behind the last skipped position.
+func TestPageBeyondTheEndStaysEmpty(t *testing.T) {
+	g, r := newKeyGroups(5)
+	r.Submit = func(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
+		if !c.GetQuestion().GetPage().GetPositionsOnly() {
+			g.keys = []string{"000001", "000002", "000003", "000004", "moved"}
+		}
+		g.submit(ctx, c, done)
+	}
+	page, err := r.Page(t.Context(), actors.ListQuery{Kind: "k", Offset: 100, Limit: 20, WithTotal: true}, Freshness{}, time.Minute)
+	if err != nil || len(page.Actors) > 0 || page.Total != 5 {
+		t.Errorf("got %+v, %v; want an empty page of a list of 5", page, err)
+	}
+}
+
 func TestOffsetsAndTotalsMatchAModel(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
