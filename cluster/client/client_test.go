@@ -450,6 +450,22 @@ func testOutcomeOfALostReply(t *testing.T) {
 	}
 }
 
+func TestTimeoutTellsARefusedAttemptFromALostOne(t *testing.T) {
+	testnodes.InVirtualTime(t, func(t *testing.T) {
+		w := newFakeCluster(t, 1)
+		w.nodes[0].on(func(*messages.Call) *messages.Reply {
+			if w.nodes[0].received.Load() == 1 {
+				return &messages.Reply{Code: actors.CodeOutcomeUnknown}
+			}
+			return &messages.Reply{Code: actors.CodeOverloaded, Message: "it did not run"}
+		})
+		_, err := addOne(within(t, 20*time.Second), w.dial(), "a")
+		if actors.CodeOf(err) != actors.CodeOutcomeUnknown || !strings.Contains(err.Error(), "it did not run; but another attempt may") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 // A node that refuses a retry cannot speak for an attempt that another node accepted.
 func TestRefusalAfterLostAttempt(t *testing.T) {
 	testnodes.InVirtualTime(t, testRefusalAfterLostAttempt)

@@ -80,6 +80,8 @@ func (op *operation) expiryMessage(reason string, notRun bool) string {
 		text += "; no node could be reached"
 	}
 	switch {
+	case !notRun && last.GetCode() == messages.Code_CODE_OVERLOADED: // its message says that its attempt did not run
+		text += "; but another attempt may have run: it is safe to repeat the call with the same request ID"
 	case !notRun:
 		text += "; the call may have run: it is safe to repeat it with the same request ID"
 	case reason != "":
