@@ -205,17 +205,6 @@ func (d *Dir) AddClient(name string, roles []string, secretFile string) (string,
 	return dir, writeOwner(dir, certs.ClientOwner, authority, pair)
 }
 
-// checkNotRevoked refuses a name whose certificates no node would accept.
-func (d *Dir) checkNotRevoked(name string) error {
-	file := filepath.Join(d.Path, AccessFile)
-	if f, err := access.ReadFile(file); err == nil &&
-		slices.ContainsFunc(f.Certificates, func(c access.CertificateRule) bool { return c.Revoked && c.Name == name }) {
-		return exit.Errorf(exit.Usage, "the name %s is revoked; choose another one, or remove its entry from %s and increase the revision",
-			name, file)
-	}
-	return nil
-}
-
 // writeOwner writes a new directory for a node or client.
 func writeOwner(dir, owner string, authority *certs.Authority, pair *certs.Pair) error {
 	if exists(filepath.Join(dir, owner+".crt")) {

@@ -12,7 +12,11 @@ import (
 )
 
 // Pair is a certificate in the directory or below.
-type Pair struct{ Dir, owner string }
+type Pair struct {
+	Dir, owner string
+	// Readmitted is the name of its owner, if a renewal has replaced a certificate that was revoked by its serial number.
+	Readmitted string
+}
 
 // pairs lists the certificates of nodes and clients that have a key beside them.
 func (d *Dir) pairs() ([]Pair, error) {
@@ -22,7 +26,7 @@ func (d *Dir) pairs() ([]Pair, error) {
 		dir := filepath.Dir(file)
 		owner := strings.TrimSuffix(filepath.Base(file), ".crt")
 		if (owner == certs.NodeOwner || owner == certs.ClientOwner) && exists(filepath.Join(dir, owner+".key")) {
-			list = append(list, Pair{dir, owner})
+			list = append(list, Pair{Dir: dir, owner: owner})
 		}
 	}
 	return list, err
@@ -52,12 +56,17 @@ func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	for _, pair := range pairs {
+	revoked := d.revokedNames()
+	for i, pair := range pairs {
 		old, err := certs.Load(pair.Dir, pair.owner)
 		if err != nil {
 			return nil, false, exit.Errorf(exit.Usage, "%w", err)
 		}
-		next, err := authority.Renew(old.Certificates[0].Leaf, lifetime)
+		leaf := old.Certificates[0].Leaf
+		if revokedOnlyBySerial(leaf, revoked) {
+			pairs[i].Readmitted = leaf.Subject.CommonName
+		}
+		next, err := authority.Renew(leaf, lifetime)
 		if err != nil {
 			return nil, false, err
 		}

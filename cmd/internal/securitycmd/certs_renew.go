@@ -61,6 +61,11 @@ func certsRenew(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 	p := env.Page()
 	for _, pair := range pairs {
 		p.Linef("renewed %s", pair.File())
+		if pair.Readmitted != "" {
+			env.Say("warning: the previous %s was revoked by its serial number, but the new one is valid. "+
+				"Copy it only if its owner may return; otherwise run 'ringmaster access revoke %s%s'",
+				pair.File(), term.Quote(pair.Readmitted), d.Flag())
+		}
 	}
 	renewalSteps(p, &d.Dir, pairs, rotating)
 	if err := env.Write(p); err != nil || !d.ca {
@@ -77,7 +82,7 @@ func certsRenew(ctx context.Context, env *cli.Env, d *certsRenewal) error {
 
 // renewalSteps says which files to copy, and how a change of the CA continues.
 func renewalSteps(p *term.Page, d *certdir.Dir, pairs []certdir.Pair, rotating bool) {
-	copies := slices.DeleteFunc(slices.Clone(pairs), func(pair certdir.Pair) bool { return pair.Dir == d.Path })
+	copies := slices.DeleteFunc(slices.Clone(pairs), func(pair certdir.Pair) bool { return pair.Dir == d.Path || pair.Readmitted != "" })
 	p.Linef("Running nodes use the new files within seconds. Nodes that joined with a token")
 	p.Linef("or a cluster secret get a new CA from the node that uses %s.", term.Quote(d.Path))
 	if len(copies) > 0 {
