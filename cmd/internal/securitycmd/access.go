@@ -210,14 +210,26 @@ func findToken(f *access.File, hash access.Hash) *access.Token {
 	return nil
 }
 
-// warnUnknownNames warns of kinds that this program does not have. Another program of the
+// warnUnknownNames warns of kinds and methods that this program does not have. Another program of the
 // cluster may have them.
 func warnUnknownNames(env *cli.Env, g *access.Grant) {
-	for _, kind := range g.Kinds {
-		if near := actors.Nearest(kind, env.Kinds()); near != "" && near != kind {
-			env.Say("warning: this program has no kind %q. Did you mean %q?", kind, near)
+	var methods []string
+	for _, kind := range env.Kinds() {
+		if g.Kinds == nil || slices.Contains(g.Kinds, kind) {
+			for _, m := range env.Behavior(kind).Methods() {
+				methods = append(methods, m.Name)
+			}
 		}
 	}
+	warn := func(noun string, names, known []string) {
+		for _, name := range names {
+			if near := actors.Nearest(name, known); near != "" && !slices.Contains(known, name) {
+				env.Say("warning: this program has no %s %q. Did you mean %q?", noun, name, near)
+			}
+		}
+	}
+	warn("kind", g.Kinds, env.Kinds())
+	warn("method", g.Methods, methods)
 }
 
 // expiryOf reads a duration from now, or a date. An empty text means never.

@@ -3,11 +3,14 @@ package securitycmd
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 func accessRevokeCommand(env *cli.Env) *cobra.Command {
@@ -46,6 +49,11 @@ to repeat the command.`,
 }
 
 func revoke(ctx context.Context, env *cli.Env, path *accessPath, name string, user bool) error {
+	if subject, ok := strings.CutPrefix(name, "CN="); ok && !user {
+		common, _, _ := strings.Cut(subject, ",")
+		return exit.Errorf(exit.Usage, "nothing was revoked; name a certificate without CN=, as in 'ringmaster access revoke %s'",
+			term.Quote(common))
+	}
 	r := &revocation{name: name, user: user}
 	if err := r.edit(path.name()); err != nil {
 		return path.failed(err)
