@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -90,6 +91,8 @@ func readCertificates(path string, hasToken bool) (*tls.Config, error) {
 	c, err := certs.Load(path, certs.ClientOwner)
 	dir := certdir.Dir{Path: path}
 	switch {
+	case err == nil:
+		return c, dropExpired(c, path, hasToken, time.Now())
 	case !errors.Is(err, fs.ErrNotExist):
 	case hasToken:
 		if authorities, caErr := certs.Load(path, certs.NoOwner); caErr == nil {
@@ -101,6 +104,21 @@ func readCertificates(path string, hasToken bool) (*tls.Config, error) {
 		return nil, fmt.Errorf("%w\nwith a token, ca.crt is enough; %s", certdir.LoadError(err, certs.ClientOwner), TokenAdvice)
 	}
 	return c, certdir.LoadError(err, certs.ClientOwner)
+}
+
+// dropExpired removes an expired certificate, and fails if no token takes its place. In TLS 1.3, a node refuses a certificate
+// after the client has sent its request, and the broken connection would often hide the reason.
+func dropExpired(c *tls.Config, dir string, hasToken bool, now time.Time) error {
+	end := c.Certificates[0].Leaf.NotAfter
+	if !now.After(end) {
+		return nil
+	}
+	c.Certificates = nil
+	if hasToken {
+		return nil
+	}
+	return exit.Errorf(exit.Unreachable, "%s expired at %s; get a new one from 'ringmaster certs renew', or check this machine's clock",
+		filepath.Join(dir, certs.ClientOwner+".crt"), end.Local().Format(time.DateTime))
 }
 
 // DashboardURL returns the address of the dashboard at the first node that answers.
