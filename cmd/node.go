@@ -38,6 +38,7 @@ changed. The commands below manage the nodes of a running cluster.`,
 		Args: cli.KnownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			a.warnOfVariables(c)
+			cli.WarnOfZeros(&a.Terminal, c.Flags())
 			n.Given = c.Flags().Changed
 			if a.configFile != "" {
 				started := cli.SettingValues(c.Flags())

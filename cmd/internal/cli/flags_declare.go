@@ -68,6 +68,7 @@ const (
 	nonZeroKey       = "ringmaster_non_zero"
 	onlyGivenKey     = "ringmaster_only_given"
 	pathKey          = "ringmaster_path"
+	zeroIsDefaultKey = "ringmaster_zero_is_default"
 )
 
 // MayBeNegative allows negative values of a duration flag.
@@ -75,6 +76,9 @@ func MayBeNegative(f *pflag.FlagSet, name string) { annotate(f, name, mayBeNegat
 
 // NonZero rejects 0, for a field in which 0 would select the default. A user who writes 0 means none.
 func NonZero(f *pflag.FlagSet, name string) { annotate(f, name, nonZeroKey) }
+
+// ZeroIsDefault takes the place of [NonZero] if a release has accepted 0; see [WarnOfZeros].
+func ZeroIsDefault(f *pflag.FlagSet, name string) { annotate(f, name, zeroIsDefaultKey) }
 
 // TakesName removes quotes around the value, and rejects comments and unexpanded variables in it. Other text, such as
 // a key or a request, stays as it is.

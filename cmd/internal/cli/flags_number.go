@@ -43,6 +43,15 @@ func setFraction(v pflag.Value, text string) error {
 	return v.Set(text)
 }
 
+// WarnOfZeros reports the flags with [ZeroIsDefault] that are set to 0.
+func WarnOfZeros(t *term.Terminal, flags *pflag.FlagSet) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if annotated(f, zeroIsDefaultKey) && term.ShortDuration(f.Value.String()) == "0" {
+			t.Say("--%s 0 does not turn it off: the node uses the default, %s", f.Name, f.DefValue)
+		}
+	})
+}
+
 // rejectZero wraps the function that sets a flag, if the flag is [NonZero].
 func rejectZero(f *pflag.Flag, set func(pflag.Value, string) error) func(pflag.Value, string) error {
 	if !annotated(f, nonZeroKey) {

@@ -96,8 +96,10 @@ func (s *Settings) securityFlags(g cli.FlagGroup) {
 func (s *Settings) endUserFlags(g cli.FlagGroup) {
 	g.Add("allow-origin", &s.AllowOrigins,
 		"web origin that may call this node from a browser, such as https://app.example; comma-separated or repeated")
-	g.Add("user-rate", cli.Default(&s.APILimits.UserRate, 50), "requests per second that one end user may send to a node")
-	g.Add("user-streams", cli.Default(&s.APILimits.UserStreams, 32), "streams and waits that one end user may have open on a node")
+	g.Add("user-rate", cli.Default(&s.APILimits.UserRate, 50),
+		"requests per second that one end user may send to a node", cli.ZeroIsDefault)
+	g.Add("user-streams", cli.Default(&s.APILimits.UserStreams, 32),
+		"streams and waits that one end user may have open on a node", cli.ZeroIsDefault)
 }
 
 func (s *Settings) newClusterFlags(g cli.FlagGroup) {
@@ -142,35 +144,38 @@ func (s *Settings) restartFlags(g cli.FlagGroup) {
 func (s *Settings) storageFlags(g cli.FlagGroup) {
 	replicas := &s.ReplicaLimits
 	g.Add("event-retention", cli.Default((*time.Duration)(&replicas.EventTTL), 24*time.Hour),
-		"how long events are kept; same value on all nodes")
-	g.Add("events-max", cli.Default(&replicas.EventsKept, 100_000), "maximum events kept per partition; same value on all nodes")
+		"how long events are kept; same value on all nodes", cli.ZeroIsDefault)
+	g.Add("events-max", cli.Default(&replicas.EventsKept, 100_000),
+		"maximum events kept per partition; same value on all nodes", cli.ZeroIsDefault)
 	g.Add("keep-log", cli.SizeFlag(&replicas.KeptLogBytes, 1<<20),
 		"old log to keep per partition, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	g.Add("archive-log-max", cli.SizeFlag(&replicas.ArchiveLogBytes, 1<<20),
 		"most log that the node keeps until the archive has it; default unit: MiB; 0: 1GiB")
 	g.Add("disk-check-interval", cli.Default(&s.DiskCheckInterval, cluster.DefaultDiskCheckInterval),
-		"longest time in which the node reads all its data to find damage")
+		"longest time in which the node reads all its data to find damage", cli.ZeroIsDefault)
 }
 
 func (s *Settings) clientLimitFlags(g cli.FlagGroup) {
 	clients := &s.APILimits
 	g.Add("request-size-max", cli.SizeFlag(&clients.BodyBytes, 1), "maximum size of a request, up to 15MiB; 0: 1MiB")
-	g.Add("call-timeout", cli.Default(&clients.CallTimeout, 5*time.Second), "timeout of calls that set none, up to 2m")
+	g.Add("call-timeout", cli.Default(&clients.CallTimeout, 5*time.Second), "timeout of calls that set none, up to 2m", cli.ZeroIsDefault)
 	g.Add("links-max", &clients.Links, "maximum connections of Go clients; 0: 4096, or less to fit --memory")
-	g.Add("watches-max", cli.Default(&clients.Watches, 1024), "maximum open watches over HTTP and gRPC, and per partition")
+	g.Add("watches-max", cli.Default(&clients.Watches, 1024),
+		"maximum open watches over HTTP and gRPC, and per partition", cli.ZeroIsDefault)
 	g.Add("live-queries", &clients.LiveQueries,
 		"maximum open live queries and waits of clients; 0: 50000, or less to fit --memory and 3/4 of the limit of open files")
 }
 
 func (s *Settings) actorLimitFlags(g cli.FlagGroup) {
 	replicas := &s.ReplicaLimits
-	g.Add("active-actors-max", cli.Default(&replicas.Activations, 4096), "maximum active actors per partition, within --memory")
+	g.Add("active-actors-max", cli.Default(&replicas.Activations, 4096),
+		"maximum active actors per partition, within --memory", cli.ZeroIsDefault)
 	g.Add("idle-after", cli.Default(&replicas.IdleAfter, 10*time.Minute),
-		"how long an idle actor stays in memory, unless its behavior decides")
-	g.Add("queued-requests-max", cli.Default(&replicas.QueuedRequests, 8192), "maximum pending requests per partition")
+		"how long an idle actor stays in memory, unless its behavior decides", cli.ZeroIsDefault)
+	g.Add("queued-requests-max", cli.Default(&replicas.QueuedRequests, 8192), "maximum pending requests per partition", cli.ZeroIsDefault)
 	g.Add("loops", &s.Loops, "goroutines that run groups; 0: one per core from 6 to 16 cores, 1 below")
-	g.Add("workers-max", cli.Default(&s.Workers, 1024), "maximum slow handlers that run at a time")
-	g.Add("tasks-max", cli.Default(&s.Works, 256), "maximum tasks that run at a time; one task name gets three quarters")
+	g.Add("workers-max", cli.Default(&s.Workers, 1024), "maximum slow handlers that run at a time", cli.ZeroIsDefault)
+	g.Add("tasks-max", cli.Default(&s.Works, 256), "maximum tasks that run at a time; one task name gets three quarters", cli.ZeroIsDefault)
 }
 
 // logAndTraceFlags takes the defaults that differ between node and dev.

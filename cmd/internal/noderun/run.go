@@ -31,6 +31,9 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	if err != nil {
 		return err
 	}
+	if secret == nil && len(cfg.CertHosts) > 0 {
+		t.Say("--cert-hosts has no effect without a cluster secret; give the names to 'ringmaster certs init' or 'ringmaster certs node'")
+	}
 	if err := cfg.join(ctx, t); err != nil {
 		return err
 	}

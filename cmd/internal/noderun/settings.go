@@ -78,9 +78,9 @@ func (s *Settings) Validate() error {
 	if _, err := gossip.DecodeKey(s.Key); s.Key != "" && err != nil {
 		return exit.Errorf(exit.Usage, "--gossip-key: %w", err)
 	}
-	// Certificates and keys may come from flags.
+	// Certificates and keys may come from flags, so nothing here may require them.
 	cfg := s.Config
-	cfg.Insecure = true
+	cfg.Insecure, cfg.AccessFile = true, ""
 	_, err := cfg.WithDefaults()
 	return err
 }
