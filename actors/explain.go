@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // jsonSpace is JSON's white space.
@@ -21,6 +24,9 @@ func explainJSON(m *Method, data []byte, err error) *Error {
 	dec.UseNumber()
 	x := explainer{method: m, data: data, dec: dec}
 	e := x.root()
+	if half := protocol.CheckJSONText(data); e == nil && half != nil && utf8.Valid(data) {
+		e = invalidf("%s: the request is not valid: %s", m, half) // protojson may report an early end of the text
+	}
 	if e == nil {
 		// A syntax error or a bad value, such as a number out of range. err includes its position.
 		e = invalidf("%s: the request is not valid: %s. %s", m, plainText(err), Describe(m))

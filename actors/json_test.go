@@ -154,6 +154,7 @@ func TestDecodeJSONExplainsFaults(t *testing.T) {
 		{`{"items":[}`, `(line 1:11)`},
 		{`}`, `(line 1:1)`},
 		{"{\"giftFor\":\"\xff\"}", `invalid UTF-8`},
+		{`{"giftFor":"\ud83d"}`, `shop.Place: the request is not valid: \ud83d is only half of a character`},
 		{`{"[x.y]":1}`, `(line 1:2)`},
 		{strings.Repeat(`{"again":`, 150) + "{}" + strings.Repeat("}", 150), `exceeded max recursion depth`},
 		{strings.Repeat(`[`, 100000), `the request is an array`},

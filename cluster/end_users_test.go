@@ -224,6 +224,7 @@ func testTicketsOverHTTP(t *testing.T) {
 	s.expect("backend", issue(`,"methods":["Wo"]`), http.StatusNotFound, `Did you mean \"Who\"`)
 	s.expect("backend", issue(`,"methods":["Lock"]`), http.StatusBadRequest, "diary.Lock is internal")
 	s.expect("backend", issue(`,"lifetime":"2d"`), http.StatusBadRequest, "24h")
+	s.expect("backend", issue(`,"subject":"a\ud83d"`), http.StatusBadRequest, "half of a character")
 	s.expect("backend", issue(`,"method":"Who"`), http.StatusBadRequest, "unknown field")
 	s.expect("", httpRequest("GET /v1/access?ticket=backend", ""), http.StatusBadRequest, "not a ticket")
 	s.expect("admin", httpRequest("POST "+diaries+"alice/Who?ticket=42", `""`), http.StatusOK, "admin")

@@ -475,6 +475,7 @@ func testErasureRejectsBadRequests(t *testing.T) {
 	for body, want := range map[string]int{
 		``: 400, `{"kind":"person"}`: 400, `{"kind":"person","key":"a","all":true}`: 400, `{"kind":"person","key":"a"}{}`: 400,
 		`{"kind":"ring","key":"table"}`: 400, `{"kind":"persno","key":"a"}`: 404,
+		`{"kind":"person","key":"a\ud83d"}`: 400, "{\"kind\":\"person\",\"key\":\"a\xff\"}": 400,
 	} {
 		e.request(http.MethodPost, protocol.ErasuresPath, body, want, nil)
 	}

@@ -164,6 +164,8 @@ func TestMalformedBatchRunsNothing(t *testing.T) {
 		{`{"calls":[` + add + `,{"key":7}]}`, "", "calls[1]: key: expected string, got number"},
 		{`{"calls":[` + add + `,7]}`, "", "calls[1]: expected an object"},
 		{`{"calls":[` + add + ",{\"key\":\"\xff\"}]}", "", "UTF-8"},
+		{`{"calls":[` + add + `,{"key":"a\ud83d"}]}`, "", `calls[1]: \ud83d is only half of a character`},
+		{`{"calls":[{"idempotency_key":"\ude00"}]}`, "", `calls[0]: \ude00 is only half of a character`},
 		{`{"calls":[` + add + `,{},{}]}`, "", "more than 2 calls"},
 		{`{"calls":[` + add + strings.Repeat(" ", 1000) + `]}`, "", "more than 1000 bytes"},
 		{`{"calls":[` + add + `]}`, "Idempotency-Key", "set idempotency_key in each command"},

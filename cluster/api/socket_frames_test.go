@@ -39,6 +39,7 @@ func TestHandshakesAndCloseCodes(t *testing.T) {
 		want  ws.StatusCode
 	}{
 		{ws.NewTextFrame([]byte("[]")), 1002},
+		{ws.NewTextFrame([]byte(`{"type":"call","key":"\ud83d"}`)), 1002},
 		{ws.NewBinaryFrame([]byte("{}")), 1003},
 		{ws.NewTextFrame([]byte("{\"id\":1,\"key\":\"\xff\"}")), 1007},
 		{ws.NewTextFrame(make([]byte, 2<<20)), 1009},

@@ -1,6 +1,13 @@
 package apitypes
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
 
 // BatchCall is one call in the body of POST /v1/batch or /v1/read-together.
 type BatchCall struct {
@@ -18,6 +25,21 @@ type BatchCall struct {
 	MinIndex       uint64  `json:"min_index,omitempty"`
 	Traceparent    string  `json:"traceparent,omitempty"`
 	Tracestate     string  `json:"tracestate,omitempty"`
+}
+
+// CheckKeys returns an error if decoding has altered a key. text is the JSON of the call. The request is checked with its type.
+func (c *BatchCall) CheckKeys(text []byte) error {
+	if c.IdempotencyKey == nil {
+		return checkKeys(text, c.Key)
+	}
+	return checkKeys(text, c.Key, *c.IdempotencyKey)
+}
+
+func checkKeys(text []byte, keys ...string) error {
+	if slices.ContainsFunc(keys, func(key string) bool { return strings.ContainsRune(key, utf8.RuneError) }) {
+		return protocol.CheckJSONText(text)
+	}
+	return nil
 }
 
 // BatchView is the response of POST /v1/batch and /v1/read-together.
@@ -54,6 +76,9 @@ type LiveCall struct {
 	// Digest is that of the reply that the client has from an earlier stream.
 	Digest string `json:"digest"`
 }
+
+// CheckKeys is like [BatchCall.CheckKeys].
+func (c *LiveCall) CheckKeys(text []byte) error { return checkKeys(text, c.Key) }
 
 // LiveError is an event of POST /v1/live. Other events have the field reply instead of error, unless the client has it.
 type LiveError struct {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // The columns that are not fields. No field can have these names.
@@ -296,7 +297,7 @@ func cellText(cell string) (string, error) {
 	if json.Unmarshal([]byte(cell), &s) != nil {
 		return "", errors.New("a cell that starts with a double quote must be a JSON string; for other text, put an apostrophe before it")
 	}
-	return s, nil
+	return s, protocol.CheckJSONText([]byte(cell))
 }
 
 // appendValue appends the JSON of a cell. fd is nil if the state lacks the field.

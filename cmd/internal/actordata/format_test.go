@@ -157,6 +157,7 @@ func TestBadLinesAndRows(t *testing.T) {
 		`{"kind":"rom","key":"a","state":{}}`:                           `has the kind "rom"`,
 		`{"kind":"room","key":"a","stat":{}}`:                           `unknown field "stat"`,
 		"{\"kind\":\"room\",\"key\":\"\xff\"}":                          "not valid UTF-8",
+		`{"kind":"room","key":"a\ud83d","state":{}}`:                    "half of a character",
 		`{"kind":"room","key":"a","state":null}`:                        "not a room.Room",
 		`{"kind":"room","key":"a","state":{"post":1}}`:                  `room.Room has an unknown field "post"`,
 		`{"kind":"room","key":"a","bucket":"posts","value":{}}`:         `either "entry"`,

@@ -120,8 +120,8 @@ func IsLine(line []byte) bool { return KindOf(line) != "" }
 // ParseLine reads a line of an export of this kind.
 func (t *Types) ParseLine(line []byte) (Line, error) {
 	var f lineFields
-	if !utf8.Valid(line) { // package json would replace the bytes
-		return Line{}, errors.New("the line is not valid UTF-8")
+	if err := protocol.CheckJSONText(line); err != nil {
+		return Line{}, fmt.Errorf("the line is damaged: %w", err)
 	}
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()

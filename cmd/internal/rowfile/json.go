@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 func (r *Reader) nextJSON() (Row, error) {
@@ -33,6 +35,10 @@ func jsonRow(l line, text []byte) Row {
 		row.Problem = "the row is not JSON: " + json.Unmarshal(row.JSON, new(any)).Error()
 	case row.JSON[0] != '{':
 		row.Problem = "the row is not a JSON object"
+	default:
+		if err := protocol.CheckJSONText(row.JSON); err != nil {
+			row.Problem = err.Error()
+		}
 	}
 	return row
 }

@@ -79,6 +79,9 @@ func parseErasure(w http.ResponseWriter, r *http.Request) (id protocol.ErasureRe
 	if p != nil {
 		return id, p
 	}
+	if err := protocol.CheckJSONText(body); err != nil {
+		return id, httpio.Invalid("the body names no actor: %s", err)
+	}
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&id); err != nil || decoder.More() {

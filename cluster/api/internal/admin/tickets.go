@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
@@ -174,7 +175,7 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpi
 	var in ticketRequest
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
-	err := decoder.Decode(&in)
+	err := cmp.Or(decoder.Decode(&in), protocol.CheckJSONText(body))
 	if err != nil {
 		return nil, httpio.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`,
 			err)

@@ -48,7 +48,13 @@ func (s *Server) writeResults(w http.ResponseWriter, results []result, list []ap
 	httpio.WriteJSON(w, http.StatusOK, &response)
 }
 
-func readCalls[Call any](w http.ResponseWriter, r *http.Request, limits Limits) ([]Call, *httpio.Problem) {
+// jsonCall is a pointer to a call of a batch.
+type jsonCall[Call any] interface {
+	*Call
+	CheckKeys(text []byte) error
+}
+
+func readCalls[Call any, P jsonCall[Call]](w http.ResponseWriter, r *http.Request, limits Limits) ([]Call, *httpio.Problem) {
 	if _, p := httpio.ParseQuery(r); p != nil {
 		return nil, p
 	}
@@ -56,7 +62,7 @@ func readCalls[Call any](w http.ResponseWriter, r *http.Request, limits Limits) 
 	if p != nil {
 		return nil, p
 	}
-	list, err := decodeCalls[Call](body, limits.Calls)
+	list, err := decodeCalls[Call, P](body, limits.Calls)
 	if err != nil {
 		return nil, httpio.Invalid("no call of the batch ran: %.300s", err)
 	}
@@ -66,7 +72,7 @@ func readCalls[Call any](w http.ResponseWriter, r *http.Request, limits Limits) 
 var errShape = errors.New(`the body must be {"calls":[{"kind":"...","key":"...","method":"...","request":{...}}, ...]}`)
 
 // decodeCalls decodes one call at a time, so that it can stop at the limit and name a malformed one.
-func decodeCalls[Call any](body []byte, limit int) ([]Call, error) {
+func decodeCalls[Call any, P jsonCall[Call]](body []byte, limit int) ([]Call, error) {
 	if !utf8.Valid(body) { // the decoder would replace bytes, and so call another actor
 		return nil, errors.New("the body is not valid UTF-8")
 	}
@@ -82,8 +88,12 @@ func decodeCalls[Call any](body []byte, limit int) ([]Call, error) {
 			return nil, tooManyCalls(limit)
 		}
 		list = append(list, *new(Call))
+		start := d.InputOffset()
 		if err := d.Decode(&list[i]); err != nil {
 			return nil, fmt.Errorf("calls[%d]: %s", i, plainText(err))
+		}
+		if err := P(&list[i]).CheckKeys(body[start:d.InputOffset()]); err != nil {
+			return nil, fmt.Errorf("calls[%d]: %w", i, err)
 		}
 	}
 	if !hasTokens(d, json.Delim(']'), json.Delim('}')) {

@@ -63,6 +63,9 @@ func decode(text []byte) (*apitypes.SocketRequest, error) {
 	if d.InputOffset() < end {
 		return in, ws.ProtocolError("a message has more than one JSON object")
 	}
+	if err := in.CheckKeys(text); err != nil {
+		return in, ws.ProtocolError("a message is malformed: " + err.Error())
+	}
 	if len(text) < allowance {
 		decoders.Put(d)
 	}
