@@ -205,7 +205,7 @@ protoactor: ## compare the grain in examples/protoactor with its behavior
 s3: ## test backups in SeaweedFS; needs weed, or micromamba to install it
 	weed=$$(.ci/weed) && $(GO_TEST) ./internal/backups -v -run '^TestSeaweedFS$$' -args -weed="$$weed"
 
-NEWEST_GO ?= go1.27.3
+NEWEST_GO ?= go1.27.5
 newestgo: ## run the quick tests of PACKAGES with the newest Go
 	GOTOOLCHAIN=$(NEWEST_GO) go test $(PACKAGES)
 

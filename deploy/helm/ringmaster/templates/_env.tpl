@@ -85,7 +85,7 @@ so a pod that 'kubectl scale' adds could form a second cluster behind the same S
 {{- end }}
 
 {{- /*
-Charts before 0.2.0 listed an overridden variable twice. Helm's patch from two entries to one deletes both, so that upgrade
+Charts before 0.7.0 listed an overridden variable twice. Helm's patch from two entries to one deletes both, so that upgrade
 replaces the container as a whole, by giving it another name. Those charts set no label helm.sh/chart.
 */ -}}
 {{- define "ringmaster.containerName" -}}
