@@ -36,6 +36,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/lineage"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // Names of files in a certificate directory.
@@ -351,10 +352,7 @@ func nodeTemplate(name string, hosts []string, lifetime time.Duration) (*x509.Ce
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	for _, host := range slices.Concat([]string{name}, hosts, []string{"localhost", "127.0.0.1", "::1"}) {
-		if bare, _, err := net.SplitHostPort(host); err == nil {
-			host = bare
-		}
-		host, _, _ = strings.Cut(strings.Trim(strings.TrimSpace(host), "[]"), "%")
+		host = ownaddress.Host(host)
 		if ip := net.ParseIP(host); ip != nil {
 			if !slices.ContainsFunc(c.IPAddresses, ip.Equal) {
 				c.IPAddresses = append(c.IPAddresses, ip)

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 // Init creates the files that are missing and returns their names. name and hosts are for the first node's
@@ -89,7 +90,7 @@ func checkNode(dir, name string, hosts []string) error {
 	}
 	leaf := config.Certificates[0].Leaf
 	for _, host := range append([]string{name}, hosts...) {
-		if host != "" && leaf.VerifyHostname(host) != nil {
+		if host != "" && leaf.VerifyHostname(ownaddress.Host(host)) != nil {
 			return exit.Errorf(exit.Usage, "%s already has a certificate for %s, "+
 				"which is not valid for %s; for another node, run 'ringmaster certs node NAME ADDRESS'; "+
 				"to replace this one, delete node.crt and node.key first", dir, leaf.Subject.CommonName, host)

@@ -132,24 +132,25 @@ func certsNode(ctx context.Context, env *cli.Env, d *certdir.Dir, name string, h
 	if err != nil {
 		return err
 	}
+	host := ownaddress.Host(hosts[0])
 	var from []netip.Addr // a name is not looked up: the new machine may not exist yet
-	if ip, err := netip.ParseAddr(hosts[0]); err == nil {
+	if ip, err := netip.ParseAddr(host); err == nil {
 		from = append(from, ip)
 	}
 	join := d.GossipAddress(ownaddress.ReadNetwork(ctx), from)
 	p := env.Page()
-	if ip := net.ParseIP(hosts[0]); ip != nil && ip.IsLoopback() {
+	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {
 		port := 7420 + 10*d.AddedNodes()
-		at := func(offset int) string { return net.JoinHostPort(hosts[0], strconv.Itoa(port+offset)) }
+		at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 		p.Linef("Created %s with the files for %s, a node on this machine. Start it:\n", dir, name)
 		p.Linef("  ringmaster node --certs-dir %s --data-dir %s --listen %s --peer-listen %s --gossip-listen %s --join %s",
 			term.Quote(dir), "ringmaster-data-"+name, at(0), at(1), at(2), join)
 	} else {
 		p.Linef("Created %s with the files for %s. Copy the directory to its machine:\n", dir, name)
-		p.Linef("  scp -r %s %s:certs", term.Quote(dir), hosts[0])
+		p.Linef("  scp -r %s %s:certs", term.Quote(dir), host)
 		p.Linef("\nStart the node there:\n")
 		p.Linef("  ringmaster node --certs-dir certs --data-dir ringmaster-data --listen :7420 --advertise %s --join %s",
-			hosts[0], join)
+			host, join)
 	}
 	p.Linef("\n--join is the gossip address of a running node, here of the first one.")
 	return env.Write(p)
