@@ -69,7 +69,8 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 		}
 		began := t.Time
 		if t.GetDecides() && undecided != nil {
-			logged.Preparation, began = undecided.GetPrepared(), undecided.Time
+			logged.Preparation = undecided.GetPrepared()
+			began = undecided.Time
 			undecided = nil
 		}
 		if (h.before > 0 && t.Index >= h.before) || protocol.RunsAgain(t.GetRejection()) {
