@@ -144,7 +144,7 @@ func (o *listOptions) selection() url.Values {
 	if len(o.where) > 0 {
 		query.Set("where", strings.Join(o.where, " and "))
 	}
-	for name, value := range map[string]string{"first": o.first, "last": o.last, "order_by": o.orderBy} {
+	for name, value := range map[string]string{"first": o.first, "last": o.last, "after": o.after, "order_by": o.orderBy} {
 		if value != "" {
 			query.Set(name, value)
 		}

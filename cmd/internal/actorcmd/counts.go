@@ -32,8 +32,8 @@ type census struct {
 	headers map[string]string
 	// patient is set unless the user has chosen a timeout.
 	patient bool
-	// chosen is set once nodes has only one address, which has answered.
-	chosen bool
+	// samples is set once nodes has only one address, which has answered, and until a sample has found no majority.
+	samples bool
 }
 
 // chooseNode keeps the first node that answers. Otherwise, a node that is still counting would be given up for the next one.
@@ -45,7 +45,7 @@ func (c *census) chooseNode(ctx context.Context) {
 		cancel()
 		if err == nil || errors.As(err, new(*nodeapi.ProblemError)) {
 			c.nodes = c.nodes.At(addr)
-			c.chosen = true
+			c.samples = true
 			return
 		}
 	}
@@ -62,13 +62,15 @@ func (c *census) patientNode() *nodeapi.Client {
 
 // sample returns the rough size of a kind. After an error, it has no precision: the count will report what matters.
 func (c *census) sample(ctx context.Context, kind string) apitypes.KindCount {
-	if c.chosen {
+	if c.samples {
 		defer c.env.ShowElapsed("counting the actors of " + kind)()
 		query := url.Values{"kind": {kind}, "prefix": c.query["prefix"]}
 		view, err := nodeapi.Ask[apitypes.CountsView](ctx, c.patientNode(), http.MethodGet, "/v1/counts?"+query.Encode(), c.headers)
 		if err == nil && len(view.Counts) == 1 {
 			return view.Counts[0]
 		}
+		// Counts with --max-lag work without a majority, but each further sample would wait for one.
+		c.samples = err == nil || nodeapi.IsFinal(err)
 	}
 	return apitypes.KindCount{Kind: kind}
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,5 +42,28 @@ func TestLargeKindsAreEstimatedOrGetMoreTime(t *testing.T) {
 		if err := c.ExecuteContext(t.Context()); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("actors %s: got %q, %v; want %s", args, &out, err, want)
 		}
+	}
+}
+
+func TestOverviewWaitsForOnlyOneSampleInAnOutage(t *testing.T) {
+	var samples atomic.Int32
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/v1/status":
+			fmt.Fprint(w, "{}")
+		case "/v1/counts":
+			samples.Add(1)
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"code":"unavailable","message":"no majority"}`)
+		default:
+			fmt.Fprint(w, `{"kinds":[{"kind":"a"},{"kind":"b"},{"kind":"c"}],"count":7}`)
+		}
+	}))
+	defer node.Close()
+	var out strings.Builder
+	c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}})
+	c.SetArgs([]string{"--max-lag", "1m", "--addr", node.Listener.Addr().String()})
+	if err := c.ExecuteContext(t.Context()); err != nil || strings.Count(out.String(), "7") != 3 || samples.Load() != 1 {
+		t.Errorf("got %q and %v after %d samples", &out, err, samples.Load())
 	}
 }
