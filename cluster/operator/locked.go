@@ -62,7 +62,8 @@ func (c *ClusterStatus) lockedAlerts(lost []uint64) []apitypes.Alert {
 	fix := "look for slow handlers and overload; 'ringmaster actor inspect' shows what an actor waits for"
 	switch {
 	case len(c.Locked.Oldest) == 0:
-		fix = "run 'ringmaster status' with all nodes in --addr for their names"
+		fix = "run 'ringmaster status' with all nodes in --addr for their names; " +
+			"if it shows none, the locks are brief, so look for overload"
 	case slices.ContainsFunc(awaited, func(p uint64) bool { return slices.Contains(lost, p) }):
 		fix = "they unlock once the lost partitions start empty; see 'ringmaster recover plan'"
 	case slices.ContainsFunc(awaited, func(p uint64) bool { return c.Partitions[p].State == StateNoMajority }):
