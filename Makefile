@@ -303,6 +303,9 @@ savinabench: ## run the programs of examples/savina beside Proto.Actor, with wri
 tpccbench: ## run TPC-C's transactions beside PostgreSQL, with writebench's flags ARGS
 	@$(WRITEBENCH) -tpcc all -warmup 1s -duration 4s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
 
+ycsbbench: ## run YCSB's core workloads beside PostgreSQL, with writebench's flags ARGS
+	@$(WRITEBENCH) -ycsb all -warmup 1s -duration 4s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
+
 profile: ## update the profile of 'make build', and check that the program still builds
 	go test -trimpath -o bin/cluster.test ./cluster -run '^$$' -bench 'Writes|Client|Workflows' -benchtime 5s -timeout 0 \
 	  -cpuprofile cmd/ringmaster/work.pgo

@@ -23,7 +23,8 @@ var notChecks = map[string][]string{
 	"a console block runs it": {"dev"},
 	"CI runs its command":     {"test"},
 	"builds or publishes":     {"build", "release", "publish", "image", "package"},
-	"measures":                {"cover", "mutants", "bench", "scalebench", "writebench", "effectbench", "savinabench", "tpccbench"},
+	"measures":                {"cover", "mutants", "bench", "scalebench"},
+	"compares with a peer":    {"writebench", "effectbench", "savinabench", "tpccbench", "ycsbbench"},
 	"helps with the source":   {"help", "helpall", "clean"},
 	"writes source files":     {"deploy", "profile", "typescript", "fix", "generate", "reference", "dashboard", "screenshots"},
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/savina/programs"
 	"github.com/ringmaster/ringmaster/internal/dev/writebench/tpcc"
+	"github.com/ringmaster/ringmaster/internal/dev/writebench/ycsb"
 )
 
 // This file has the slow handler that Ringmaster and Proto.Actor run. Its request is a number of steps.
@@ -60,6 +61,7 @@ var work = actors.NewCommand[number, number]("busy", "Work")
 // changes the state, and is synced to disk.
 func busyNode() {
 	cmd.Main(append(slices.Concat(programs.Behaviors(), tpcc.Behaviors()), remoteSteps(), cell(), player(), room(), tally(), item(),
+		ycsb.Behavior(),
 		actors.Define("busy", actors.On(work, func(tx *actors.Tx[number], steps number) (number, error) {
 			tx.State.Value++
 			return wrapperspb.UInt64(compute(steps.GetValue())), nil

@@ -5,7 +5,8 @@
 // Each run starts a new cluster of three processes. Run it with "make writebench". With -effects, or as "make effectbench", it
 // prices each effect of a turn instead, beside PostgreSQL and JetStream. With -savina, or as "make savinabench", it runs the
 // programs of examples/savina with and without a tag, beside Proto.Actor's package remote, which stores nothing. With -tpcc, or as
-// "make tpccbench", it runs the transactions of TPC-C in three layouts of actors, beside PostgreSQL.
+// "make tpccbench", it runs the transactions of TPC-C in three layouts of actors, beside PostgreSQL. With -ycsb, or as
+// "make ycsbbench", it runs the core workloads of YCSB beside PostgreSQL.
 //
 // The comparison takes about 15 minutes. By default, a run lasts 4 s after a warm-up of 2 s. The systems take turns, and each
 // ratio divides the rates of one round. Values are new random text, so compression doesn't help. Except in the routed rows, two
@@ -16,7 +17,7 @@
 // The effects take about five minutes. Each load runs for 2 s after a warm-up of 0.5 s, and work that it leaves behind can slow
 // the next one. PostgreSQL gets prepared statements, and JetStream has "sync_interval: always".
 //
-// Install PostgreSQL's server programs for the effects, TPC-C and the postgres rows, redis-server for Centrifuge, and
+// Install PostgreSQL's server programs for the effects, TPC-C, YCSB and the postgres rows, redis-server for Centrifuge, and
 // restate-server (npm: @restatedev/restate-server) for Restate. The Makefile builds the other servers.
 //
 // To measure another load, name a client, a size and the callers. ARGS=-help lists the clients:
@@ -26,6 +27,7 @@
 //	make effectbench ARGS='-effects plain,lookup -alone -node-flags "--partitions 2048"'
 //	make savinabench ARGS='-savina skynet:1000000 -runs 1'
 //	make tpccbench ARGS='-tpcc tag,rows -alone'
+//	make ycsbbench ARGS='-ycsb a,e'
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
@@ -49,6 +51,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ringmaster/ringmaster/internal/dev/writebench/tpcc"
+	"github.com/ringmaster/ringmaster/internal/dev/writebench/ycsb"
 )
 
 // defaultRows are those of docs/scale.md.
@@ -63,6 +66,7 @@ type options struct {
 	effects           []effect
 	savina            []savinaJob
 	tpcc              []tpcc.Layout
+	ycsb              []ycsb.Workload
 	runs, keys, cores int
 	warmup, duration  time.Duration
 	alone             bool
@@ -114,6 +118,11 @@ func parseFlags() (options, error) {
 			o.tpcc, err = parseLayouts(s)
 			return err
 		})
+	flag.Func("ycsb", "instead of rows, run these `workloads` of YCSB, from a to f and separated by commas, or all",
+		func(s string) (err error) {
+			o.ycsb, err = parseWorkloads(s)
+			return err
+		})
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
 	flag.IntVar(&o.cores, "cores", 0, "configure Ringmaster's nodes for this many cores, and extrapolate their ceiling; implies -alone")
@@ -151,6 +160,8 @@ func parseFlags() (options, error) {
 		return o, errors.New("-savina works without -effects, -cores and -regions")
 	case o.tpcc != nil && (o.effects != nil || o.savina != nil || o.cores > 0 || o.regions != nil):
 		return o, errors.New("-tpcc works without -effects, -savina, -cores and -regions")
+	case o.ycsb != nil && (o.effects != nil || o.savina != nil || o.tpcc != nil || o.keys != tallies || o.cores > 0 || o.regions != nil):
+		return o, errors.New("-ycsb works without -effects, -savina, -tpcc, -keys, -cores and -regions")
 	case o.cores > 0 && o.duration%time.Second != 0:
 		return o, errors.New("with -cores, -duration must be whole seconds")
 	}
@@ -184,6 +195,9 @@ func compare() error {
 	}
 	if o.tpcc != nil {
 		return compareTPCC(ctx, o)
+	}
+	if o.ycsb != nil {
+		return compareYCSB(ctx, o)
 	}
 	rows, err := parseRows(o.rows, o.alone || o.cores > 0)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -21,8 +22,25 @@ type pgbenchRun struct {
 	stdin string
 }
 
+// addScript adds a script with its share of the transactions.
+func (p *pgbenchRun) addScript(c *cluster, name, text string, percent int) error {
+	file := filepath.Join(c.dir, name+".sql")
+	p.flags = append(p.flags, fmt.Sprintf("--file=%s@%d", file, percent))
+	return os.WriteFile(file, []byte(text), 0o600)
+}
+
+// measureWarm measures after the warm-up.
+func (p *pgbenchRun) measureWarm(ctx context.Context, o options, c *cluster) (result, error) {
+	if o.warmup > 0 {
+		if _, err := p.measure(ctx, o, c, o.warmup); err != nil {
+			return result{}, err
+		}
+	}
+	return p.measure(ctx, o, c, o.duration)
+}
+
 // measure rounds the duration up to whole seconds.
-func (p pgbenchRun) measure(ctx context.Context, o options, c *cluster, duration time.Duration) (figures result, err error) {
+func (p *pgbenchRun) measure(ctx context.Context, o options, c *cluster, duration time.Duration) (figures result, err error) {
 	seconds := int(math.Ceil(duration.Seconds()))
 	args := append([]string{
 		"--no-vacuum", "--protocol=prepared", "--jobs=2", "--client=" + strconv.Itoa(p.connections), "--time=" + strconv.Itoa(seconds),

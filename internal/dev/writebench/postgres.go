@@ -127,3 +127,16 @@ func transferSQL(r *run) error {
 	})
 	return nil
 }
+
+// roomyPostgres keeps all tables in its cache, and has room for the log of a run, so that no checkpoint slows it.
+var roomyPostgres = postgresWith("shared_buffers=512MB", "max_wal_size=4GB")
+
+// fillPostgres runs the SQL that creates and fills a benchmark's tables.
+func fillPostgres(ctx context.Context, conn *pgx.Conn, schema string) error {
+	for _, sql := range []string{schema, "VACUUM ANALYZE"} { // VACUUM can't share a transaction
+		if _, err := conn.Exec(ctx, sql); err != nil {
+			return fmt.Errorf("fill the tables: %w", err)
+		}
+	}
+	return nil
+}
