@@ -26,7 +26,10 @@ func (in *input) survey(ctx context.Context, o rowfile.Options) (rowfile.Options
 	if o.Legacy {
 		return o, nil
 	}
-	o, err := rowfile.Survey(in.ahead(ctx), o)
+	err := rowfile.CheckCompressed(in.ahead(ctx))
+	if err == nil {
+		o, err = rowfile.Survey(in.ahead(ctx), o)
+	}
 	if ctx.Err() != nil {
 		return o, context.Cause(ctx)
 	}

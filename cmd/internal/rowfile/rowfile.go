@@ -9,6 +9,7 @@ package rowfile
 import (
 	"bufio"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -212,8 +213,28 @@ func readError(err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("the file is truncated; copy or download it again")
-	case errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader):
+	case isCorrupt(err):
+		return fmt.Errorf("the file is damaged, and earlier rows may be wrong too: %w", err)
+	case errors.Is(err, gzip.ErrHeader):
 		return fmt.Errorf("the file is damaged: %w", err)
 	}
 	return err
+}
+
+func isCorrupt(err error) bool {
+	_, corrupt := errors.AsType[flate.CorruptInputError](err)
+	return corrupt || errors.Is(err, gzip.ErrChecksum)
+}
+
+// CheckCompressed returns an error if a file has gzip data that is corrupt. The checksum follows the data, so the reader of the rows
+// would report that only after all of them. It leaves other errors to that reader, because the rows before those are intact.
+func CheckCompressed(in io.Reader) error {
+	plain, err := gzip.NewReader(in)
+	if err == nil {
+		_, err = io.Copy(io.Discard, plain)
+	}
+	if isCorrupt(err) {
+		return fmt.Errorf("the file is damaged (%w); copy or download it again", err)
+	}
+	return nil
 }
