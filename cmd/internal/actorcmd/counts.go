@@ -135,6 +135,7 @@ func (c *census) ofKinds(ctx context.Context, estimates bool) (*cli.Result, erro
 	counts := []apitypes.CountView{}
 	var names []string
 	var rows [][]string
+	var forbidden error
 	for _, k := range kinds.Kinds {
 		size := c.sample(ctx, k.Kind)
 		if estimates && size.Precision == apitypes.CountEstimate && size.Count >= estimatedActors {
@@ -145,6 +146,10 @@ func (c *census) ofKinds(ctx context.Context, estimates bool) (*cli.Result, erro
 		if leftover[k.Kind] && nodeapi.IsFinal(err) {
 			continue // its last actor was just deleted, or the caller may not list it
 		}
+		if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && p.Status == http.StatusForbidden {
+			forbidden = err // the caller may be limited to other kinds
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -154,6 +159,9 @@ func (c *census) ofKinds(ctx context.Context, estimates bool) (*cli.Result, erro
 		counts = append(counts, n)
 		names = append(names, k.Kind)
 		rows = append(rows, []string{k.Kind, strconv.FormatUint(n.Count, 10)})
+	}
+	if forbidden != nil && len(rows) == 0 {
+		return nil, forbidden
 	}
 	if len(counts) > 0 {
 		warnPartial(c.env, counts[0].Lacks)

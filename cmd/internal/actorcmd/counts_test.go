@@ -67,3 +67,27 @@ func TestOverviewWaitsForOnlyOneSampleInAnOutage(t *testing.T) {
 		t.Errorf("got %q and %v after %d samples", &out, err, samples.Load())
 	}
 }
+
+func TestOverviewHasTheKindsThatTheCallerMayCount(t *testing.T) {
+	for allowed, want := range map[string]string{"b": "b\n", "none": ""} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch kind, counts := strings.CutPrefix(r.URL.Path, "/v1/actors/"); {
+			case r.URL.Path == "/v1/status":
+				fmt.Fprint(w, "{}")
+			case counts && kind != allowed:
+				w.WriteHeader(http.StatusForbidden)
+				fmt.Fprint(w, `{"code":"forbidden","message":"it needs access to the kind"}`)
+			default:
+				fmt.Fprint(w, `{"kinds":[{"kind":"a"},{"kind":"b"},{"kind":"c"}],"count":7}`)
+			}
+		}))
+		t.Cleanup(node.Close)
+		var out, said strings.Builder
+		c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &said}})
+		c.SilenceUsage, c.SilenceErrors = true, true
+		c.SetArgs([]string{"-o", "name", "--addr", node.Listener.Addr().String()})
+		if err := c.ExecuteContext(t.Context()); (err != nil) != (want == "") || out.String() != want {
+			t.Errorf("with access to %s: got %q and %v, want %q", allowed, &out, err, want)
+		}
+	}
+}
