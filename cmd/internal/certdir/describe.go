@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Certificate describes one certificate in a file.
@@ -91,10 +92,17 @@ func pairProblem(file string, chain []*x509.Certificate) string {
 	for _, c := range chain[1:] {
 		between.AddCert(c)
 	}
-	if _, err := chain[0].Verify(x509.VerifyOptions{
-		Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
-	}); err != nil {
+	verify := func(usage x509.ExtKeyUsage) error {
+		_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{usage}})
+		return err
+	}
+	if err := verify(x509.ExtKeyUsageAny); err != nil {
 		return fmt.Sprintf("not issued by a CA in %s: %v", filepath.Join(dir, certs.CAFile), err)
+	}
+	// A single node works with a certificate that is only for servers, and reports that itself.
+	connects := owner == certs.ClientOwner || (owner == certs.NodeOwner && !apitypes.ServerOnly(chain[0]))
+	if connects && verify(x509.ExtKeyUsageClientAuth) != nil {
+		return "nodes refuse it: its extended key usage, or that of one of its CAs, lacks client authentication"
 	}
 	return ""
 }

@@ -103,11 +103,12 @@ func listenFlag(hosts, local []string) (listen, reach string) {
 		}
 		return " --listen :7420", ""
 	}
-	if ip := net.ParseIP(hosts[0]); ip != nil && (ip.IsLoopback() || slices.Contains(local, ip.String())) {
-		address := net.JoinHostPort(hosts[0], "7420")
+	host := ownaddress.Host(hosts[0])
+	if ip := net.ParseIP(host); ip != nil && (ip.IsLoopback() || slices.Contains(local, ip.String())) {
+		address := net.JoinHostPort(host, "7420")
 		return " --listen " + address, " --addr " + address
 	}
-	return " --listen :7420 --advertise " + term.Quote(hosts[0]), ""
+	return " --listen :7420 --advertise " + term.Quote(host), ""
 }
 
 func certsNodeCommand(env *cli.Env) *cobra.Command {
