@@ -127,7 +127,7 @@ var table = []Route{
 		"GET /v1/actors/{kind}?where", ReadState, "",
 		"Lists or counts the actors whose state matches a filter. A list with `order_by` has this rule too.",
 	},
-	{"GET /v1/actors/{kind}?states", ReadState, "", "Lists the actors of a kind with their states."},
+	{"GET /v1/actors/{kind}?states", ReadState, "", "With `states=true`, lists the actors of a kind with their states."},
 	{"GET /v1/actors/{kind}/{key}", ReadState, "", "Shows an actor's committed state, timers, buckets and pending sends."},
 	{"GET /v1/actors/{kind}/{key}?bucket", ReadState, "", "Lists the entries of one of an actor's buckets. End users cannot send it."},
 	{"GET /v1/actors/{kind}/watch", ReadState, "", "Streams the events of all actors of a kind."},

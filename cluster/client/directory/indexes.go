@@ -95,7 +95,8 @@ func summarize(kind string, statuses []*messages.IndexStatus, partitions int) In
 	case declared < partitions:
 		x.State, x.Detail = IndexPartial, "the nodes declare different indexes; run the same program on every node"
 	case waiting:
-		x.State, x.Detail = IndexWaiting, "it needs a finalized upgrade; run 'ringmaster upgrade finalize'"
+		x.State = IndexWaiting
+		x.Detail = "it needs a finalized upgrade; run 'ringmaster upgrade finalize', or wait a moment if the cluster is new"
 	case x.ReadyPartitions < partitions:
 		x.State = IndexBuilding
 		x.Detail = fmt.Sprintf("indexed %d of about %d actors", x.Built, x.Total)
