@@ -71,7 +71,7 @@ func parseRecipients(keys []string) ([]age.Recipient, error) {
 		if strings.Contains(strings.ToUpper(key), "AGE-SECRET-KEY-") {
 			return nil, fmt.Errorf("recipient %d is a secret key; use its public key, which begins with age1", i+1)
 		}
-		parsed, err := age.ParseRecipients(strings.NewReader(strings.TrimSpace(key)))
+		parsed, err := age.ParseRecipients(strings.NewReader(strings.TrimSpace(key))) //nolint:staticcheck // schedules have X25519 keys
 		if err != nil {
 			return nil, fmt.Errorf("recipient %d is not a public key of age, which begins with age1; check that it is complete", i+1)
 		}
@@ -116,7 +116,7 @@ func oneTimeKey(other age.Recipient) (age.Identity, age.Recipient, error) {
 		}
 		return id, id.Recipient(), nil
 	}
-	id, err := age.GenerateX25519Identity()
+	id, err := age.GenerateX25519Identity() //nolint:staticcheck // age can't combine the other recipient with a post-quantum key
 	if err != nil {
 		return nil, nil, err
 	}
@@ -125,7 +125,7 @@ func oneTimeKey(other age.Recipient) (age.Identity, age.Recipient, error) {
 
 // NewKey returns the text of a new identity file, in the format of age-keygen, and its public key.
 func NewKey() (identity, recipient string, err error) {
-	id, err := age.GenerateX25519Identity()
+	id, err := age.GenerateX25519Identity() //nolint:staticcheck // a new key must work beside a schedule's X25519 keys
 	if err != nil {
 		return "", "", err
 	}
