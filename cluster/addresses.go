@@ -49,7 +49,7 @@ func (p *parts) advertised(bound net.Addr) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("advertise %s: %w", bound, err)
 	}
-	if p.cfg.Advertise != "" || listensOnAll(bound.String()) {
+	if p.cfg.Advertise != "" || ownaddress.ListensOnAll(bound.String()) {
 		host = p.host
 	}
 	return net.JoinHostPort(host, port), nil
@@ -57,7 +57,7 @@ func (p *parts) advertised(bound net.Addr) (string, error) {
 
 // gossipHost returns the host to advertise for gossip; empty for the one that it listens on.
 func (p *parts) gossipHost() string {
-	if given := cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise); given != "" || !listensOnAll(p.cfg.GossipListen) {
+	if given := cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise); given != "" || !ownaddress.ListensOnAll(p.cfg.GossipListen) {
 		return given
 	}
 	if host, _, _ := net.SplitHostPort(p.self.GetPeerAddress()); !isLoopback(host) {
@@ -66,15 +66,10 @@ func (p *parts) gossipHost() string {
 	return p.host
 }
 
-func listensOnAll(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // the config has checked the address
-	return host == "" || net.ParseIP(host).IsUnspecified()
-}
-
 // chooseAddress sets the host that the node advertises for ports that listen on all addresses.
 func (p *parts) chooseAddress(ctx context.Context, o *opening) error {
 	p.host = strings.Trim(p.cfg.Advertise, "[]")
-	if !slices.ContainsFunc(p.cfg.ports(), func(p port) bool { return listensOnAll(p.address) }) {
+	if !slices.ContainsFunc(p.cfg.ports(), func(p port) bool { return ownaddress.ListensOnAll(p.address) }) {
 		return nil
 	}
 	fixed, err := netip.ParseAddr(p.host)
@@ -90,7 +85,7 @@ func (p *parts) chooseAddress(ctx context.Context, o *opening) error {
 		Links: func() (accepted, dialed map[string]net.Addr) { return p.links.LocalAddrs() }, // the links start later
 	}
 	// If a flag names the address for peers, they say nothing about the address for clients.
-	forPeers := listensOnAll(p.cfg.PeerListen)
+	forPeers := ownaddress.ListensOnAll(p.cfg.PeerListen)
 	if forPeers {
 		cfg.Dir = p.cfg.Dir
 		cfg.Join = p.cfg.Join

@@ -18,3 +18,9 @@ func Host(text string) string {
 	host, _, _ := strings.Cut(strings.Trim(text, "[]"), "%")
 	return host
 }
+
+// ListensOnAll reports whether a valid host:port to listen on stands for all addresses of the machine.
+func ListensOnAll(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return host == "" || net.ParseIP(host).IsUnspecified()
+}

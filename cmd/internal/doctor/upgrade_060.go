@@ -47,8 +47,8 @@ func (d *doctor) checkNextAddress(ctx context.Context, machine ownaddress.Networ
 	if d.Node.CertsDir != "" {
 		cert = (&certdir.Dir{Path: d.Node.CertsDir}).NodeCertificate()
 	}
-	forPeers := listensOnAll(d.Ports.PeerListen)
-	chooses := d.Node.Advertise == "" && (forPeers || listensOnAll(d.Ports.Listen))
+	forPeers := ownaddress.ListensOnAll(d.Ports.PeerListen)
+	chooses := d.Node.Advertise == "" && (forPeers || ownaddress.ListensOnAll(d.Ports.Listen))
 	if !chooses || lineage.IsSelfIssued(cert) {
 		return passed("the node's settings keep its address")
 	}
@@ -81,11 +81,6 @@ func (d *doctor) checkNextAddress(ctx context.Context, machine ownaddress.Networ
 			"%s advertises %s, and will advertise %s after its upgrade", own.Name, current, next)
 	}
 	return passed("%s keeps its address %s", own.Name, current)
-}
-
-func listensOnAll(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // the settings were checked
-	return host == "" || net.ParseIP(host).IsUnspecified()
 }
 
 func portOf(address string) string {
