@@ -71,6 +71,7 @@ func newSession(t *testing.T, dir, bin string, within time.Duration) *session {
 		"PATH="+bin+string(filepath.ListSeparator)+os.Getenv("PATH"),
 		"TMPDIR="+t.TempDir(),                     // a page may leave data directories there
 		"GOFLAGS=-gcflags= "+os.Getenv("GOFLAGS"), // so that 'dev --watch' shares the cache of 'go build'
+		"MAKEFLAGS=", "MAKELEVEL=", // under 'make check', a page's make would print its directory
 		"RINGMASTER_LISTEN="+home, "RINGMASTER_ADDR="+home, "NO_COLOR=1")
 	in, err := s.bash.StdinPipe()
 	if err != nil {
