@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 )
 
 func (a *app) doctorCommand() *cobra.Command {
@@ -103,8 +104,7 @@ func (a *app) doctorSettings(r nodeapi.Remote, args []string) doctor.Config {
 
 // reachable is an address at which this machine reaches a listener.
 func reachable(listen string) string {
-	host, port, err := net.SplitHostPort(listen)
-	if ip := net.ParseIP(host); err == nil && (host == "" || (ip != nil && ip.IsUnspecified())) {
+	if _, port, err := net.SplitHostPort(listen); err == nil && ownaddress.ListensOnAll(listen) {
 		return net.JoinHostPort("127.0.0.1", port)
 	}
 	return listen

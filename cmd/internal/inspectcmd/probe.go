@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/ownaddress"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -78,7 +79,7 @@ func (p *probeConfig) useListenAddress(getenv func(string) (string, bool)) {
 	if err != nil {
 		return
 	}
-	if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
+	if ownaddress.ListensOnAll(listen) {
 		host = "localhost"
 	}
 	p.Addrs = []string{net.JoinHostPort(host, port)}
