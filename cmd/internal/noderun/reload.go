@@ -48,7 +48,7 @@ func (s *Settings) reload(ctx context.Context, running *cluster.Node, logger *sl
 	case len(changes) > 0:
 		logger.Info("configuration reloaded", "changed", strings.Join(changes, "; "))
 	case len(errs) == 0:
-		logger.Info("configuration reloaded; nothing has changed")
+		logger.Info("configuration reloaded; no change has taken effect")
 	}
 	return errors.Join(errs...)
 }

@@ -20,9 +20,9 @@ func accessRevokeCommand(env *cli.Env) *cobra.Command {
 		Use:   "revoke NAME",
 		Short: "Revoke a token, certificate or end user",
 		Long: `Revokes the token with this name. If there is none, it revokes certificates:
-those with this name, or the one with this serial number. Open connections
-that use the revoked token or certificate end within seconds, and so do the
-tickets and join tokens that were issued with it.
+those with this name, or the one with this hexadecimal serial number. Open
+connections that use the revoked token or certificate end within seconds, and
+so do the tickets and join tokens that were issued with it.
 
 The command names the members that obey the revocation. It fails if the
 cluster might go on without the revocation: if a running node does not obey
@@ -69,7 +69,7 @@ func revoke(ctx context.Context, env *cli.Env, path *accessPath, name string, us
 	default:
 		// The file does not list the certificates that were issued, so an unknown name is no error.
 		env.Say("warning: no token was revoked, because %s has none named %q; "+
-			"that file now blocks certificates with this name or serial number\n"+
+			"that file now blocks certificates with this name or hexadecimal serial number\n"+
 			"If you meant a token, check its name, and %s", path.name(), name, nodeFileAdvice)
 	}
 	return nil
