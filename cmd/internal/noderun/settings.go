@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
@@ -77,6 +78,9 @@ func (s *Settings) Validate() error {
 	}
 	if _, err := gossip.DecodeKey(s.Key); s.Key != "" && err != nil {
 		return exit.Errorf(exit.Usage, "--gossip-key: %w", err)
+	}
+	if _, err := enroll.ParseToken(s.JoinToken); s.JoinToken != "" && err != nil {
+		return exit.Errorf(exit.Usage, "--join-token: %w", err)
 	}
 	// Certificates and keys may come from flags, so nothing here may require them.
 	cfg := s.Config
