@@ -197,7 +197,8 @@ function Replay({ show }: { show: (masters: string[] | undefined) => void }) {
   );
 }
 
-function Legend({ view, highlight }: { view: View; highlight: string }) {
+/** Legend explains the ring's colors. During a replay, past has the masters that the ring shows. */
+function Legend({ view, highlight, past }: { view: View; highlight: string; past?: string[] }) {
   if (view === "load")
     return (
       <p class="legend">
@@ -205,6 +206,7 @@ function Legend({ view, highlight }: { view: View; highlight: string }) {
       </p>
     );
   if (view === "state") {
+    if (past) return null;
     const counts = new Map<string, number>();
     for (const p of partitions.value.slice(1)) if (p) counts.set(p.state, (counts.get(p.state) ?? 0) + 1);
     return (
@@ -217,12 +219,13 @@ function Legend({ view, highlight }: { view: View; highlight: string }) {
       </p>
     );
   }
+  const mastersOn = (node: string) => (past ? past.slice(1).filter((m) => m === node).length : (masterships.value.get(node) ?? 0));
   return (
     <div class="legend nodes" role="group" aria-label="Highlight a node">
       {members.value.map((m) => (
         <button key={m.node_id} type="button" class="quiet" aria-pressed={highlight === m.name} onClick={() => setParameters({ node: highlight === m.name ? "" : m.name })}>
           <Dot node={m.name} />
-          <bdi>{m.name}</bdi> <small>{number(masterships.value.get(m.name) ?? 0)}</small>
+          <bdi>{m.name}</bdi> <small>{number(mastersOn(m.name))}</small>
         </button>
       ))}
     </div>
@@ -347,10 +350,11 @@ export function RingPage() {
               </>
             )}
           </Ring>
-          <Legend view={view} highlight={p.node ?? ""} />
+          <Legend view={view} highlight={p.node ?? ""} past={past.value} />
         </div>
-        <div>
-          {p.replay && (
+        {p.replay ? (
+          // The tables know only the present masters, so they would contradict the ring.
+          <div>
             <Panel title="Last failover">
               <Replay
                 show={(m) => {
@@ -358,16 +362,19 @@ export function RingPage() {
                 }}
               />
             </Panel>
-          )}
-          {chosen && group && <Details p={chosen} group={group} />}
-          {!chosen && !p.replay && (
-            <p class="hint">
-              {shared ? "The partitions of a group share a log, a master and replicas. Select a group in the ring or in the table to see its partitions." : "Select a partition in the ring or in the table."} The outer band is the master, the
-              inner bands are the other replicas. Partition 0 stores the ring itself and is only in the table.
-            </p>
-          )}
-          {group && sizeOf(group) > 1 ? <Members key={group.id} of={group} selected={selected} /> : <Groups selected={selected} />}
-        </div>
+          </div>
+        ) : (
+          <div>
+            {chosen && group && <Details p={chosen} group={group} />}
+            {!chosen && (
+              <p class="hint">
+                {shared ? "The partitions of a group share a log, a master and replicas. Select a group in the ring or in the table to see its partitions." : "Select a partition in the ring or in the table."} The outer band is the master, the
+                inner bands are the other replicas. Partition 0 stores the ring itself and is only in the table.
+              </p>
+            )}
+            {group && sizeOf(group) > 1 ? <Members key={group.id} of={group} selected={selected} /> : <Groups selected={selected} />}
+          </div>
+        )}
       </div>
     </>
   );
