@@ -168,9 +168,11 @@ func (m *Master) admitTurn(t *turn) {
 		m.reads.answerError(t, problem)
 		return
 	}
-	if t.mayOvertake(guard.Busy) && m.runner.overtakes(m.active.pool.Get(id), req) {
-		m.runner.queryCommitted(req, method)
-		return
+	if t.mayOvertake(guard.Busy) {
+		if a := m.active.pool.Get(id); m.runner.overtakes(a, req) {
+			m.runner.queryCommitted(a, req, method)
+			return
+		}
 	}
 	if req.Evaluation {
 		t.read = m.reads.arriveEvaluation(c)

@@ -448,10 +448,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		case t.req.Evaluation:
 			rn.reads.holdValue(t.read, g, a.ID, a.changed)
 		case t.req.Call.GetCause().GetAsked(): // the partition's other turns may wait for the asker, to share its round
-			if a.changed == rn.pipeline.open {
-				rn.host.Rounds.holdAnswer()
-			}
-			rn.reads.holdUntil(a.changed, t.read, g)
+			rn.holdAsked(a, t.read, g)
 		default:
 			rn.reads.holdReply(t.read, g)
 		}

@@ -118,9 +118,27 @@ func (rn *runner) mayReadCommitted(a *activation) bool {
 }
 
 // queryCommitted answers a query without waiting for the slow turn of its actor.
-func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
-	rn.ledger.finished(req)
-	rn.reader.Query(req, method)
+func (rn *runner) queryCommitted(a *activation, req *call.Request, method *actors.Method) {
+	query := func() {
+		rn.ledger.finished(req)
+		rn.reader.Query(req, method)
+	}
+	if !req.Call.GetCause().GetAsked() {
+		query()
+		return
+	}
+	// A client knows only committed turns. But a local send runs before its sender's turn commits, so an asker may know more.
+	rd := rn.reads.arriveConfirmed()
+	rd.ask = query
+	rn.holdAsked(a, rd, heldReply{req: req})
+}
+
+// holdAsked holds the query of an ask until the recorded turns of its actor are committed.
+func (rn *runner) holdAsked(a *activation, rd *read, g heldReply) {
+	if a.changed == rn.pipeline.open {
+		rn.host.Rounds.holdAnswer()
+	}
+	rn.reads.holdUntil(a.changed, rd, g)
 }
 
 // freeQueries takes the queries out of the queue of a slow actor.
@@ -135,7 +153,7 @@ func (rn *runner) freeQueries(a *activation) {
 			return false
 		}
 		t.read.answered = true
-		rn.queryCommitted(t.req, t.Method)
+		rn.queryCommitted(a, t.req, t.Method)
 		return true
 	})
 }
