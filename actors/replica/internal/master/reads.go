@@ -85,7 +85,7 @@ type read struct {
 	failed *turn
 	// ask answers a question from the committed state; it is nil for a query. Unlike a query, a
 	// question reads nothing until it is confirmed and the entry index is applied. index is what
-	// was committed when raft was asked.
+	// was committed when raft was asked. For an ask that overtakes a slow turn, it starts the query; see queryCommitted.
 	ask   func()
 	index uint64
 	// exact is the applied index at which a live query was evaluated; 0 for other reads.

@@ -181,6 +181,30 @@ func TestQueriesOvertakeOnlyASlowTurn(t *testing.T) {
 	p.wantSettled()
 }
 
+// The asker may have got a local send from the uncommitted turn, so its answer must show that turn.
+func TestAskOfASlowActorSeesItsUncommittedTurns(t *testing.T) {
+	for want, end := range map[string]func(*probe){
+		"a ab ab":                 (*probe).release,
+		"a NOT_MASTER NOT_MASTER": (*probe).failOver,
+	} {
+		p := newProbe(t)
+		p.run(p.script("a"))
+		p.log.holdEntries = true
+		p.run(p.script("b"))
+		_, finish := p.occupy(p.script("c"))
+		ask := p.query()
+		ask.Cause = askedCause
+		got := p.run(p.query(), ask)
+		p.ticks(1)
+		got = append(got, p.run(ask)...)
+		p.want("before the commit", got, "a - -")
+		end(p)
+		p.want("while the actor is still busy", got, want)
+		finish()
+		p.wantSettled()
+	}
+}
+
 func TestQueriesLeaveTheQueueAfterASlowBatch(t *testing.T) {
 	for ticks, want := range []string{"ab ab", "ab a"} {
 		p := newProbe(t)
