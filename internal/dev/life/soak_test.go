@@ -24,7 +24,7 @@ var soakTime = flag.Duration("life.soak", 0, "run the workload without faults fo
 
 const (
 	soakNodes = 3
-	// soakSlowdown stretches the pauses of the workload, so that its rate hardly depends on the machine.
+	// soakSlowdown stretches the pauses of the workload, so that its rate depends less on the machine.
 	soakSlowdown = 4
 	// soakStep is the time between two checks of the laws.
 	soakStep = 5 * time.Minute
@@ -32,6 +32,8 @@ const (
 	soakSessionTTL = 10 * time.Minute
 	// soakMin is three times the longest life of a row: twice soakSessionTTL, and ten minutes until the next sweep.
 	soakMin = 90 * time.Minute
+	// sessionSteps is the mean life of a session, and cohortSteps that of the data which the test deletes.
+	sessionSteps, cohortSteps = 5, 2
 )
 
 func TestSoak(t *testing.T) {
@@ -54,6 +56,7 @@ func TestSoak(t *testing.T) {
 	processes := l.processes()
 
 	var all trends
+	var operations pace
 	began := time.Now()
 	for elapsed := soakStep; elapsed <= *soakTime; elapsed += soakStep {
 		l.step++
@@ -63,7 +66,8 @@ func TestSoak(t *testing.T) {
 		if now := l.processes(); !slices.Equal(now, processes) {
 			t.Fatalf("a node has restarted: the processes were %v, and are %v", processes, now)
 		}
-		l.recordTrends(&all)
+		operations = append(operations, l.ledger.count)
+		l.recordTrends(&all, operations)
 		l.saveHeapProfile()
 		t.Logf("%v, %d operations: %s", elapsed, l.ledger.count, all.newest())
 	}
@@ -81,7 +85,7 @@ func (l *life) processes() (pids []int) {
 }
 
 // recordTrends adds the resources and the backup of the newest check.
-func (l *life) recordTrends(all *trends) {
+func (l *life) recordTrends(all *trends, operations pace) {
 	for i, r := range resources {
 		all.add(r.name, r.noise, l.levels[len(l.levels)-1][i])
 	}
@@ -92,9 +96,9 @@ func (l *life) recordTrends(all *trends) {
 	l.must(err)
 	const noise = 50
 	all.add("actors", noise, float64(report.Actors))
-	all.add("sessions", noise, float64(report.Sessions-l.countNotes(reader)))
-	all.add("entries", noise, float64(report.Entries))
-	all.add("events", noise, float64(report.Events))
+	all.add("sessions", noise, operations.scale(report.Sessions-l.countNotes(reader), sessionSteps))
+	all.add("entries", noise, operations.scale(report.Entries, cohortSteps))
+	all.add("events", noise, operations.scale(report.Events, cohortSteps))
 	all.add("other rows", noise, float64(report.Rows-report.Actors-report.Sessions-report.Entries-report.Events))
 }
 

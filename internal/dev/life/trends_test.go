@@ -76,6 +76,52 @@ func (all *trends) report() string {
 	return text
 }
 
+// A pace has the total of operations after each step.
+type pace []int
+
+// scale returns what an amount would be if the newest steps had been as fast as the first. It suits rows that live for so many steps:
+// their number follows the rate of the workload, and the rate follows the other load of the machine.
+func (p pace) scale(amount uint64, steps int) float64 {
+	steps = min(steps, len(p))
+	recent := p[len(p)-1]
+	if steps < len(p) {
+		recent -= p[len(p)-1-steps]
+	}
+	return float64(amount) * float64(steps*p[0]) / float64(recent)
+}
+
+func TestPaceTellsLeaksFromChangesOfRate(t *testing.T) {
+	const life = 5
+	cases := map[string]struct {
+		rate  func(step int) int
+		leaks bool
+	}{
+		"faster":            {func(step int) int { return 1000 + 20*step }, false},
+		"suddenly faster":   {func(step int) int { return 1000 + 300*(step/17) }, false},
+		"leak while slower": {func(step int) int { return 1000 - 20*step }, true},
+	}
+	for name, c := range cases {
+		var all trends
+		var operations pace
+		var total, stored int
+		for step := range 26 {
+			total += c.rate(step)
+			stored += c.rate(step)
+			if step >= life {
+				stored -= c.rate(step - life)
+			}
+			if c.leaks {
+				stored += c.rate(step) / 10
+			}
+			operations = append(operations, total)
+			all.add(name, 2, operations.scale(uint64(stored), life))
+		}
+		if err := all.check(); (err != nil) != c.leaks {
+			t.Errorf("%s: got the error %v, want a leak: %t", name, err, c.leaks)
+		}
+	}
+}
+
 func TestTrendsTellLeaksFromLevels(t *testing.T) {
 	cases := map[string]struct {
 		amount func(step int) int
