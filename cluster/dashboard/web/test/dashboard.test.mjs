@@ -153,20 +153,21 @@ test("the page continues at another node after its own fails", { skip }, async (
 
 test("a replay of a failover shows only the masters of the past", { skip }, async () => {
   const failing = await listen({ port: port + 25 });
-  const { page, errors } = await open(browser, `${failing.origins[0]}/ring`);
+  const mastered = failing.cluster.partitions.filter((p) => p.id > 0 && p.master === "n3").map((p) => p.id);
+  const { page, errors } = await open(browser, `${failing.origins[0]}/ring?partition=${mastered[0]}`);
   const legend = page.getByRole("group", { name: "Highlight a node" });
   const masters = (count) => legend.getByRole("button", { name: `n3 ${count}`, exact: true });
-  const before = failing.cluster.partitions.filter((p) => p.id > 0 && p.master === "n3").length;
-  await masters(before).waitFor();
+  await masters(mastered.length).waitFor();
   failing.cluster.stop("n3");
   await masters(0).waitFor();
   await page.getByRole("button", { name: "Replay the last failover" }).click();
   await page.getByRole("slider", { name: "Time since the failure" }).fill("-300");
-  await masters(before).waitFor();
+  await masters(mastered.length).waitFor();
+  assert.equal(await page.getByRole("slider", { name: "Partition" }).getAttribute("aria-valuetext"), `${mastered[0]}: master n3`);
   assert.equal(await page.getByRole("table").count(), 0);
   await page.getByRole("button", { name: "Back to live" }).click();
   await masters(0).waitFor();
-  await page.getByRole("table").waitFor();
+  await page.getByRole("table").first().waitFor();
   assert.deepEqual(errors, []);
   await page.close();
   failing.end();

@@ -12,8 +12,9 @@ import type { Failover, Partition } from "../types";
 
 const replicasOf = (p: Partition) => p.replicas.filter((r) => r.node !== p.master);
 
-/** describe is a partition in one sentence, for screen readers. */
-function describe(id: number): string {
+/** describe is a partition in one sentence, for screen readers. During a replay, past has the masters that the ring shows. */
+function describe(id: number, past?: string[]): string {
+  if (past) return `${id}: master ${past[id] || "none"}`;
   const p = partitions.value[id];
   if (!p) return `${id}`;
   return `${id}: master ${p.master || "none"}, replicas on ${replicasOf(p).map((r) => (r.up ? r.node : `${r.node} (down)`)).join(", ") || "no other node"}, ${p.state}`;
@@ -334,7 +335,7 @@ export function RingPage() {
             selected={selected}
             group={group?.id}
             select={(id, whole) => setParameters(selection(whole ? groupOf(id) : list[id]))}
-            describe={describe}
+            describe={(id) => describe(id, past.value)}
           >
             {chosen ? (
               <>
