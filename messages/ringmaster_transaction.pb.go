@@ -253,7 +253,7 @@ type LockedActor struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Actor  *ActorName             `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"`
 	Method string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
-	// The next actor of the transaction, and its partition.
+	// The transaction's next actor that this group has not locked, and its partition.
 	WaitsFor  *ActorName `protobuf:"bytes,3,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
 	Partition uint64     `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
 	// When the transaction began, nanoseconds since 1970.

@@ -127,7 +127,7 @@ func TestTransactionsAfterLostMajority(t *testing.T) {
 	locked := s.lose(l, all)
 	s.checkStatusOfLocks(locked)
 	s.expect("actor inspect "+locked.Actor, locked.Actor, "locked", fmt.Sprint("partition ", locked.Partition))
-	s.expect("actor history --limit 3 "+locked.Actor, "prepared: waits for "+locked.WaitsFor)
+	s.checkHistoryOfLock(locked)
 	s.checkOthersServe(l)
 
 	confirm := s.planRecovery().Confirm
@@ -249,6 +249,17 @@ func (s *shop) checkStatusOfLocks(locked apitypes.LockedActor) {
 	if !slices.ContainsFunc(all.Oldest, named) {
 		s.t.Errorf("status names none of the locked actors %+v", all)
 	}
+}
+
+// checkHistoryOfLock checks the prepared turn of a locked actor. The history names the next actor of the transaction, whereas status
+// skips the actors that are locked in the same group.
+func (s *shop) checkHistoryOfLock(locked apitypes.LockedActor) {
+	names := ask[apitypes.HistoryView](s, "actor", "history", locked.Actor, "--limit", "1").Turns[0].Transaction.Actors
+	later := names[slices.Index(names, locked.Actor)+1:]
+	if len(later) == 0 {
+		s.t.Fatalf("the transaction has the actors %q, and none after %s", names, locked.Actor)
+	}
+	s.expect("actor history --limit 3 "+locked.Actor, "prepared: waits for "+later[0], locked.WaitsFor)
 }
 
 // checkOthersServe checks that new transactions among the remaining partitions commit, and that those that need other

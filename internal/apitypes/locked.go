@@ -11,7 +11,7 @@ type LockedActor struct {
 	// Actor is KIND/KEY, and Method the command of its prepared turn.
 	Actor  string `json:"actor"`
 	Method string `json:"method"`
-	// WaitsFor is the next actor of the transaction, KIND/KEY, and Partition is that actor's partition.
+	// WaitsFor is the transaction's next actor that this group has not locked, KIND/KEY, and Partition is that actor's partition.
 	WaitsFor  string `json:"waits_for"`
 	Partition uint64 `json:"waits_for_partition"`
 	// Since is when the transaction began.
