@@ -326,6 +326,10 @@ func (l *life) heal() {
 		members := len(l.site.members)
 		moves := r.MovesUnderWay + r.MovesToCome + r.MovesProposed + len(r.Joining)
 		r.Alerts = slices.DeleteFunc(r.Alerts, reportsIntendedFailures)
+		if l.work != nil {
+			// The workload can saturate a busy machine. The alert must still end when the workload pauses for the laws.
+			r.Alerts = slices.DeleteFunc(r.Alerts, func(a apitypes.Alert) bool { return a.Name == "calls_slow" })
+		}
 		remarks := len(r.Problems) + len(r.Alerts) + len(r.OpenStates)
 		if r.Word != apitypes.Healthy || r.Nodes != members || r.NodesUp != members || moves+remarks > 0 {
 			return fmt.Errorf("%s: %s; %d moves; %q, %q, %+v, %+v",
