@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/lint"
-	"helm.sh/helm/v3/pkg/lint/support"
+	"helm.sh/helm/v4/pkg/chart/v2/lint"
+	"helm.sh/helm/v4/pkg/chart/v2/lint/support"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
@@ -147,7 +147,7 @@ func TestGracePeriodCoversTaskHandover(t *testing.T) {
 }
 
 func TestLint(t *testing.T) {
-	for _, m := range lint.All(chartDir, nil, "default", true).Messages {
+	for _, m := range lint.RunAll(chartDir, nil, "default").Messages {
 		if m.Severity >= support.WarningSev {
 			t.Error(m)
 		}

@@ -9,10 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/chart"
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/engine"
 	apps "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -36,11 +37,11 @@ func (r release) render(t *testing.T, values map[string]any) (string, error) {
 	if r.chart == nil {
 		r.chart = load(t)
 	}
-	options := chartutil.ReleaseOptions{
+	options := common.ReleaseOptions{
 		Name: cmp.Or(r.name, "ringmaster"), Namespace: cmp.Or(r.namespace, "default"),
 		IsInstall: r.installed == "", IsUpgrade: r.installed != "",
 	}
-	all, err := chartutil.ToRenderValues(r.chart, values, options, nil)
+	all, err := util.ToRenderValues(r.chart, values, options, nil)
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +92,7 @@ func load(t *testing.T) *chart.Chart {
 // parse reads a values file as Helm does.
 func parse(t *testing.T, text string) map[string]any {
 	t.Helper()
-	values, err := chartutil.ReadValues([]byte(text))
+	values, err := common.ReadValues([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}

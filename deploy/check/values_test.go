@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/chart"
-	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
@@ -25,7 +25,7 @@ func TestWaitsMustBeSeconds(t *testing.T) {
 }
 
 func TestSecretsAndVolumesReachThePod(t *testing.T) {
-	values, err := chartutil.ReadValues([]byte(`
+	values, err := common.ReadValues([]byte(`
 env: { API_KEY: { secretKeyRef: { name: shop, key: api-key } } }
 envFrom: [{ secretRef: { name: s3 } }]
 serviceAccountName: writer
