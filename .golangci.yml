@@ -77,6 +77,9 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
+    modernize:
+      # A literal may name an embedded struct, to show which fields belong together.
+      disable: [embedlit]
     nolintlint:
       require-explanation: true
       require-specific: true

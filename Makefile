@@ -6,7 +6,7 @@
 
 PACKAGES ?= ./...
 BIN      := $(CURDIR)/bin
-BUF      := npx --yes @bufbuild/buf@1.75.0
+BUF      := npx --yes @bufbuild/buf@1.76.0
 # Runs tests without cached results, including the slow ones.
 GO_TEST  := SLOW=1 go test -count=1
 
@@ -294,7 +294,7 @@ writebench: build ## compare with etcd, Restate, Proto.Actor and Centrifuge; ARG
 
 # PostgreSQL's user may be unable to enter the repository, so the data goes elsewhere.
 effectbench: ## price each effect of a turn beside PostgreSQL and JetStream, with writebench's flags ARGS
-	GOBIN='$(BIN)' go install github.com/nats-io/nats-server/v2@v2.15.2
+	GOBIN='$(BIN)' go install github.com/nats-io/nats-server/v2@v2.15.4
 	@$(WRITEBENCH) -effects all -warmup 500ms -duration 2s -dir /var/tmp -postgres "$$(pg_config --bindir)" $(ARGS)
 
 savinabench: ## run the programs of examples/savina beside Proto.Actor, with writebench's flags ARGS
@@ -313,7 +313,7 @@ profile: ## update the profile of 'make build', and check that the program still
 
 ##@ Packaging
 
-GORELEASER := go run github.com/goreleaser/goreleaser/v2@v2.17.0
+GORELEASER := go run github.com/goreleaser/goreleaser/v2@v2.20.7
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
 	$(GORELEASER) release --snapshot --clean
@@ -336,8 +336,8 @@ build: export GOOS = linux
 endif
 VERSION ?= 0.0.0
 ARCH     = $(shell GOARCH=$(GOARCH) go env GOARCH)
-# nfpm runs on this machine, but gets the package's GOARCH. Later versions need a newer Go than go.mod.
-NFPM     = GOOS= GOARCH= go run -exec 'env GOARCH=$(ARCH)' github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
+# nfpm runs on this machine, but gets the package's GOARCH.
+NFPM     = GOOS= GOARCH= go run -exec 'env GOARCH=$(ARCH)' github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
 package: $(filter build,$(MAKECMDGOALS)) ## build Debian and RPM packages of VERSION for GOARCH from bin/ringmaster
 	@other=$$(go version -m '$(BIN)/ringmaster' | grep -Eo 'GO(OS|ARCH)=.*' | grep -vx -e GOOS=linux -e GOARCH=$(ARCH)); \
 	  [ -z "$$other" ] || { echo "bin/ringmaster was built with" $$other"; run 'make build package GOARCH=$(ARCH)'"; exit 1; }

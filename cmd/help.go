@@ -69,7 +69,7 @@ func usage(c *cobra.Command, all bool) string {
 	writeSection(&b, "Examples", c.Example)
 	writeCommands(&b, c, all)
 	writeFlags(&b, c)
-	writeSection(&b, "Global flags", c.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	writeSection(&b, "Global flags", describeFlags(c.InheritedFlags()))
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s [command] --help\" for more information.\n", c.CommandPath())
 	}
@@ -132,8 +132,21 @@ func writeFlags(b *strings.Builder, c *cobra.Command) {
 	})
 	rest := "Flags"
 	for _, title := range titles {
-		writeSection(b, title, groups[title].FlagUsagesWrapped(helpWidth))
+		writeSection(b, title, describeFlags(groups[title]))
 		rest = "Other flags"
 	}
-	writeSection(b, rest, others.FlagUsagesWrapped(helpWidth))
+	writeSection(b, rest, describeFlags(others))
+}
+
+// describeFlags lists flags with their descriptions. It shows a boolean flag as --name, where pflag would show --name[=true|false].
+func describeFlags(flags *pflag.FlagSet) string {
+	var shown pflag.FlagSet // unsorted
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsagesWrapped(helpWidth)
 }

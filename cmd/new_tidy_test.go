@@ -11,7 +11,7 @@ import (
 func TestNewFailsWithoutItsModules(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GOPROXY", "off")
-	p := &scaffold.Project{Name: "shop", Library: scaffold.Library{Version: "v0.0.1", GoVersion: "1.26.0"}}
+	p := &scaffold.Project{Name: "shop", Library: scaffold.Library{Version: "v0.0.1", GoVersion: "1.27.0"}}
 	if err := p.Check(); err != nil {
 		t.Fatal(err)
 	}

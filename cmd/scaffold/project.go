@@ -51,7 +51,7 @@ type Library struct {
 	Version string
 	// Dir is a checkout that replaces that version; empty: none.
 	Dir string
-	// GoVersion is the Go version of the project, such as 1.26.0. Not needed with Dir.
+	// GoVersion is the Go version of the project, such as 1.27.0. Not needed with Dir.
 	GoVersion string
 }
 

@@ -138,8 +138,8 @@ func TestGoMod(t *testing.T) {
 			t.Errorf("go.mod does not say %q:\n%s", want, mod)
 		}
 	}
-	released := filesOf(t, scaffold.Project{Name: "shop", Library: scaffold.Library{Version: "v1.2.3", GoVersion: "1.26.0"}})
-	want := "module example.com/shop\n\ngo 1.26.0\n\nrequire github.com/ringmaster/ringmaster v1.2.3\n"
+	released := filesOf(t, scaffold.Project{Name: "shop", Library: scaffold.Library{Version: "v1.2.3", GoVersion: "1.27.0"}})
+	want := "module example.com/shop\n\ngo 1.27.0\n\nrequire github.com/ringmaster/ringmaster v1.2.3\n"
 	if _, sum := released["go.sum"]; sum || released["go.mod"] != want {
 		t.Errorf("of a released version: got\n%swant\n%s", released["go.mod"], want)
 	}

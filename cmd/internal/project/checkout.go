@@ -114,4 +114,4 @@ func languageVersion(release string) string {
 var goRelease = regexp.MustCompile(`\bgo(\d+\.\d+)`)
 
 // oldestGo is the Go version that this module requires.
-const oldestGo = "1.26.0"
+const oldestGo = "1.27.0"

@@ -11,7 +11,7 @@ import (
 )
 
 var account = map[string]string{
-	"go.mod": "module account\n\ngo 1.26\n",
+	"go.mod": "module account\n\ngo 1.27\n",
 	"account.go": `package account
 
 var balance, withdrawals = 10, 0

@@ -119,7 +119,7 @@ func TestBreakingChangesAreFound(t *testing.T) {
 // writeModule returns the directory of a new module, which has the given declarations in each folder.
 func writeModule(t *testing.T, declarations map[string]string) string {
 	t.Helper()
-	files := fstest.MapFS{"go.mod": {Data: []byte("module example.com/m\n\ngo 1.26\n")}}
+	files := fstest.MapFS{"go.mod": {Data: []byte("module example.com/m\n\ngo 1.27\n")}}
 	for folder, text := range declarations {
 		files[folder+"/p.go"] = &fstest.MapFile{Data: []byte("package " + path.Base(folder) + "\n" + text)}
 	}
