@@ -59,7 +59,7 @@ func testNodesShareAccessFile(t *testing.T) {
 	}
 	secret, hash := access.NewToken()
 	if err := access.PutToken(files[0],
-		access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+		access.Token{Name: "web", Hash: hash, Roles: access.RoleList{access.RoleCaller}}); err != nil {
 		t.Fatal(err)
 	}
 	secure := a.node("client")
@@ -141,7 +141,7 @@ func awaitAccessAlert(t *testing.T, n *Node, name string, want bool) {
 // addNamedToken adds a token whose secret is its name.
 func addNamedToken(t *testing.T, file, name string) {
 	t.Helper()
-	err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
+	err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), ReadState: true})
 	if err != nil {
 		t.Fatal(err)
 	}

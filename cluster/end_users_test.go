@@ -231,7 +231,7 @@ func testTicketsOverHTTP(t *testing.T) {
 	s.expect("", httpRequest("POST "+diaries+"alice/Who?ticket=admin", `""`), http.StatusUnauthorized, "")
 	s.expect("admin", httpRequest("GET /v1/access?ticket="+issued.Ticket, ""), http.StatusBadRequest, "only one")
 	s.reload(access.AddToken(s.file,
-		access.Token{Name: "web", Hash: access.HashOf("web"), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
+		access.Token{Name: "web", Hash: access.HashOf("web"), Roles: access.RoleList{"caller"}}))
 	s.expect("web", issue(""), http.StatusForbidden, "--tickets")
 }
 

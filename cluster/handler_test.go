@@ -216,7 +216,7 @@ func TestHandlerKeepsAccessControl(t *testing.T) {
 	}
 	secret, hash := access.NewToken()
 	if err := access.PutToken(cfg.AccessFile,
-		access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+		access.Token{Name: "web", Hash: hash, Roles: access.RoleList{access.RoleCaller}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := nodes[0].ReloadAccess(); err != nil {

@@ -118,7 +118,7 @@ func TestTokenForOneKindSeesNoOtherKeysInItsHistory(t *testing.T) {
 func testTokenForOneKindSeesNoOtherKeysInItsHistory(t *testing.T) {
 	w, _ := startLimited(t)
 	w.reload(access.PutToken(w.file, access.Token{
-		Name: "spies", Hash: access.HashOf("spies"), Grant: access.Grant{Kinds: []string{"spy"}, ReadState: true},
+		Name: "spies", Hash: access.HashOf("spies"), Kinds: []string{"spy"}, ReadState: true,
 	}))
 	_, err := spyStart.Call(within(t, patience), w.dial("admin"), "a", wrapperspb.String(""))
 	w.must(err)

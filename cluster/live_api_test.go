@@ -198,7 +198,7 @@ func testLiveRepliesStayWithTheirCallers(t *testing.T) {
 	for _, name := range []string{"ann", "bob", "eve"} {
 		secret, hash := access.NewToken()
 		if err := access.PutToken(cfg.AccessFile,
-			access.Token{Name: name, Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+			access.Token{Name: name, Hash: hash, Roles: access.RoleList{access.RoleCaller}}); err != nil {
 			t.Fatal(err)
 		}
 		secrets[name] = secret

@@ -75,7 +75,7 @@ func startPublicNode(t *testing.T, fixed bool) *publicNode {
 	p := &publicNode{file: filepath.Join(dir, "public.pem"), public: newAuthority(t)}
 	cfg := testConfig(t)
 	cfg.AccessFile = filepath.Join(dir, "access.yaml")
-	token := access.Token{Name: "web", Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}
+	token := access.Token{Name: "web", Roles: access.RoleList{access.RoleCaller}}
 	p.token, token.Hash = access.NewToken()
 	if err := errors.Join(own.Write(dir, certs.NodeOwner), admin.Write(dir, certs.ClientOwner),
 		access.Create(cfg.AccessFile), access.PutToken(cfg.AccessFile, token)); err != nil {

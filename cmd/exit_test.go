@@ -53,7 +53,7 @@ func TestExitCodes(t *testing.T) {
 		}
 	}
 	problem := func(status int, code string) error {
-		return &nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}, Status: status}
+		return &nodeapi.ProblemError{Code: code, Status: status}
 	}
 	for _, test := range []struct {
 		err  error

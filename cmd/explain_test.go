@@ -40,14 +40,14 @@ func TestEveryErrorIsExplained(t *testing.T) {
 		see(number, errorIDOf(&actors.Error{Code: messages.Code(number)}, ExitFailed))
 	}
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
-	see("index", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDIndexNotReady}}, ExitUnavailable))
-	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDReplyMissing}}, ExitDeadline))
+	see("index", errorIDOf(&nodeapi.ProblemError{Explain: apitypes.ErrorIDIndexNotReady}, ExitUnavailable))
+	see("reply", errorIDOf(&nodeapi.ProblemError{Explain: apitypes.ErrorIDReplyMissing}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
 	for _, code := range []string{
 		apitypes.CodeMethodNotAllowed, apitypes.CodeTooLarge, apitypes.CodeNotReady, apitypes.CodeInternal,
 		apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed, apitypes.CodeNotMember,
 	} {
-		see(code, errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}}, ExitFailed))
+		see(code, errorIDOf(&nodeapi.ProblemError{Code: code}, ExitFailed))
 	}
 	for _, e := range apitypes.ErrorCatalog() {
 		if !seen[e.ID] {

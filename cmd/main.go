@@ -89,7 +89,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		return ExitOK
 	}
 	app := newApp(cli.Env{
-		Terminal:  term.Terminal{In: streams.In, Out: streams.Out, Err: streams.Err, NoColor: os.Getenv("NO_COLOR") != ""},
+		In: streams.In, Out: streams.Out, Err: streams.Err, NoColor: os.Getenv("NO_COLOR") != "",
 		Behaviors: p.Behaviors, Scenarios: p.Scenarios, Program: self, Version: version, Getenv: os.LookupEnv,
 	})
 	app.args = args

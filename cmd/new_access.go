@@ -30,7 +30,7 @@ func writeProjectAccess(dir string) error {
 		tickets    bool
 	}{{"login", access.RoleCaller, true}, {"admin", access.RoleAdmin, false}} {
 		secret, hash := access.NewToken()
-		token := access.Token{Name: holder.name, Hash: hash, Grant: access.Grant{Roles: access.RoleList{holder.role}}}
+		token := access.Token{Name: holder.name, Hash: hash, Roles: access.RoleList{holder.role}}
 		if holder.tickets {
 			token.TicketKey = access.TicketKeyOf(secret)
 		}

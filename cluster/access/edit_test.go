@@ -31,7 +31,7 @@ func TestEdit(t *testing.T) {
 	}
 	secret, hash := access.NewToken()
 	if err := access.PutToken(file, access.Token{
-		Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{"caller"}, Kinds: []string{"counter"}},
+		Name: "web", Hash: hash, Roles: access.RoleList{"caller"}, Kinds: []string{"counter"},
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ func (m *member) edit(oldNew ...string) { m.write(strings.NewReplacer(oldNew...)
 
 func (m *member) add(name, secret string) {
 	m.must(nil, access.AddToken(m.file,
-		access.Token{Name: name, Hash: access.HashOf(secret), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
+		access.Token{Name: name, Hash: access.HashOf(secret), Roles: access.RoleList{"caller"}}))
 }
 
 func (m *member) accepts(secret string) bool {
@@ -295,7 +295,7 @@ func TestConcurrentCommands(t *testing.T) {
 		valid[name], valid["other"+name] = true, true
 		commands.Go(func() {
 			errs[i] = access.AddToken(all[0].file,
-				access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
+				access.Token{Name: name, Hash: access.HashOf(name), ReadState: true})
 		})
 		all[1].add("other"+name, "other"+name)
 		all[0].takes(all[1])

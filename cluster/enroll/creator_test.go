@@ -13,7 +13,7 @@ func TestAccessFileIsParsedOncePerEdit(t *testing.T) {
 	if err := access.Create(file); err != nil {
 		t.Fatal(err)
 	}
-	admin := access.Token{Name: "ann", Hash: sha256.Sum256([]byte("secret")), Grant: access.Grant{Roles: access.RoleList{access.RoleAdmin}}}
+	admin := access.Token{Name: "ann", Hash: sha256.Sum256([]byte("secret")), Roles: access.RoleList{access.RoleAdmin}}
 	if err := access.AddToken(file, admin); err != nil {
 		t.Fatal(err)
 	}

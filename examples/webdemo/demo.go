@@ -111,6 +111,6 @@ func CreateAccessFile(name string, kinds ...string) (string, error) {
 	token, hash := access.NewToken()
 	return token, access.AddToken(name, access.Token{
 		Name: "web", Hash: hash, TicketKey: access.TicketKeyOf(token),
-		Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}, Kinds: kinds},
+		Roles: access.RoleList{access.RoleCaller}, Kinds: kinds,
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
@@ -37,7 +36,7 @@ func TestLargeKindsAreEstimatedOrGetMoreTime(t *testing.T) {
 		"user --count --prefix a":   "3",
 	} {
 		var out strings.Builder
-		c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}})
+		c := Actors(&cli.Env{Out: &out, Err: &out})
 		c.SetArgs(append(strings.Fields(args), "--addr", node.Listener.Addr().String()))
 		if err := c.ExecuteContext(t.Context()); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("actors %s: got %q, %v; want %s", args, &out, err, want)
@@ -61,7 +60,7 @@ func TestOverviewWaitsForOnlyOneSampleInAnOutage(t *testing.T) {
 	}))
 	defer node.Close()
 	var out strings.Builder
-	c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}})
+	c := Actors(&cli.Env{Out: &out, Err: &out})
 	c.SetArgs([]string{"--max-lag", "1m", "--addr", node.Listener.Addr().String()})
 	if err := c.ExecuteContext(t.Context()); err != nil || strings.Count(out.String(), "7") != 3 || samples.Load() != 1 {
 		t.Errorf("got %q and %v after %d samples", &out, err, samples.Load())
@@ -83,7 +82,7 @@ func TestOverviewHasTheKindsThatTheCallerMayCount(t *testing.T) {
 		}))
 		t.Cleanup(node.Close)
 		var out, said strings.Builder
-		c := Actors(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &said}})
+		c := Actors(&cli.Env{Out: &out, Err: &said})
 		c.SilenceUsage, c.SilenceErrors = true, true
 		c.SetArgs([]string{"-o", "name", "--addr", node.Listener.Addr().String()})
 		if err := c.ExecuteContext(t.Context()); (err != nil) != (want == "") || out.String() != want {

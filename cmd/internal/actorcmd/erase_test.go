@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 func TestEraseWarnsIfRejectionsStay(t *testing.T) {
@@ -18,7 +17,7 @@ func TestEraseWarnsIfRejectionsStay(t *testing.T) {
 		}))
 		t.Cleanup(node.Close)
 		var out strings.Builder
-		c := eraseCommand(&cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}})
+		c := eraseCommand(&cli.Env{Out: &out, Err: &out})
 		c.SetArgs([]string{"account/a", "--yes", "--no-wait", "--addr", node.Listener.Addr().String()})
 		if err := c.ExecuteContext(t.Context()); err != nil {
 			t.Fatal(err)

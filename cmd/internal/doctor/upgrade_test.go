@@ -54,8 +54,8 @@ func TestUpgradeNamesLimitedClients(t *testing.T) {
 	limited := access.Grant{Roles: access.RoleList{access.RoleOperator}, Kinds: []string{"cart"}}
 	viewer := access.Grant{Roles: access.RoleList{access.RoleViewer}, Kinds: limited.Kinds}
 	f := &access.File{Tokens: []access.Token{
-		{Name: "caller", Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}, Kinds: limited.Kinds}},
-		{Name: "unlimited", Grant: access.Grant{Roles: limited.Roles}},
+		{Name: "caller", Roles: access.RoleList{access.RoleCaller}, Kinds: limited.Kinds},
+		{Name: "unlimited", Roles: limited.Roles},
 		{Name: "revoked", Grant: limited, Revoked: true},
 	}}
 	expectFinding(t, limitedClients(f), OK, "")

@@ -18,7 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
@@ -133,7 +132,7 @@ func (s *Settings) listenFrom(address string) {
 // joinError adds the exit code to an error of a join.
 func joinError(err error) error {
 	if e, ok := errors.AsType[*api.RouteError](err); ok {
-		return &nodeapi.ProblemError{Problem: apitypes.Problem{Code: e.Code, Message: e.Message}, Status: e.Status}
+		return &nodeapi.ProblemError{Code: e.Code, Message: e.Message, Status: e.Status}
 	}
 	code := exit.Usage
 	if connection, ok := errors.AsType[*net.OpError](err); ok && connection.Op == "dial" {

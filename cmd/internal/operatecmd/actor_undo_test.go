@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -22,7 +21,7 @@ func TestUndoNamesTheTasksThatStayCanceled(t *testing.T) {
 
 func TestWideFormatIsOfferedOnlyForTheTurnsThatItLists(t *testing.T) {
 	var out strings.Builder
-	env := &cli.Env{Terminal: term.Terminal{Out: &out, Err: &out}}
+	env := &cli.Env{Out: &out, Err: &out}
 	all := mistakes{otherData: {lines: make([]differenceLine, differencesShown+2), omitted: 5}}
 	if err := all.print(env, "table"); err != nil {
 		t.Fatal(err)
@@ -59,7 +58,7 @@ func TestErasureSettlesIncomparableTurnsOutsideTransactions(t *testing.T) {
 			mark(pointintime.Turn{Turn: logged, Release: "v2", Time: time.Unix(int64(i), 0)})
 		}
 		var said strings.Builder
-		if err := s.byRelease.report(&cli.Env{Terminal: term.Terminal{Err: &said}}, "table", &counts); err != nil {
+		if err := s.byRelease.report(&cli.Env{Err: &said}, "table", &counts); err != nil {
 			t.Fatal(err)
 		}
 		if err := counts.incomplete(); (err == nil) != (test.warning == "") || !strings.Contains(said.String(), test.warning) {

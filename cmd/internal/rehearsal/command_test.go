@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/samples"
 	"github.com/ringmaster/ringmaster/messages"
@@ -48,7 +47,7 @@ func TestHandlerThatExitsFailsTheRehearsal(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(key, []byte(identity), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	c := Command(&cli.Env{Terminal: term.Terminal{Out: os.Stdout, Err: os.Stderr}, Behaviors: []*actors.Behavior{door}})
+	c := Command(&cli.Env{Out: os.Stdout, Err: os.Stderr, Behaviors: []*actors.Behavior{door}})
 	c.SetArgs([]string{"--replay", turns, "--identity-file", key})
 	if err := c.ExecuteContext(t.Context()); exit.Code(err) != exit.Check {
 		t.Errorf("got %v, want the exit code %d", err, exit.Check)

@@ -25,7 +25,7 @@ type Problem struct {
 
 // NewProblem returns a problem with an HTTP status and one of the codes of [apitypes.Problem].
 func NewProblem(status int, code, message string) *Problem {
-	return &Problem{Problem: apitypes.Problem{Code: code, Message: message}, Status: status}
+	return &Problem{Code: code, Message: message, Status: status}
 }
 
 // Write sends the problem as the response. It has no effect after the response has begun.
