@@ -41,7 +41,7 @@ jobs:
     # memory for Chromium. Nightly tests create namespaces. Container engines can't keep their files on an overlay, so
     # /var/tmp is a volume.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --shm-size=2g ${{ inputs.set == 'nightly' && '--privileged --volume /var/tmp' || '' }}
     steps:
       - uses: actions/checkout@v6
@@ -51,7 +51,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

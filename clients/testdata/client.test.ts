@@ -10,7 +10,7 @@ import { addUnderKills, keys } from "./commands.js";
 const { NODES = "", CONTROL = "", TOKEN = "", COMMANDS } = process.env;
 const nodes = NODES.split(",");
 const timeout = 240_000;
-// These tests are about HTTP, also in a Node.js that has WebSockets.
+// These tests are about HTTP, so they hide Node's WebSockets.
 Reflect.deleteProperty(globalThis, "WebSocket");
 const client = connect(api, { nodes, token: TOKEN, timeout });
 const big = 2n ** 63n - 1n;

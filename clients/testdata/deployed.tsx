@@ -163,7 +163,7 @@ const orders: Record<string, (...args: string[]) => Promise<string>> = {
 };
 
 addEventListener("load", async () => {
-  for (let body = "loaded"; ; ) {
+  for (let body = "loaded"; ;) {
     const order: string[] | null = await (await fetch(`/next/${browser}`, { method: "POST", body })).json();
     body = order ? await orders[order[0]](...order.slice(1)).catch(String) : "";
   }

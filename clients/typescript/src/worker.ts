@@ -1,5 +1,6 @@
 import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Server } from "node:net";
 import { decode, encode } from "./convert.js";
 import { type RingmasterError, share, textOf } from "./error.js";
 import type { Api, Input, Part, ReplyOf } from "./types.js";
@@ -102,7 +103,7 @@ const listened = new WeakSet<Server>();
 
 /** Reports whether a request's server is closed. Node.js keeps serving the connections that were busy at that time. */
 function isStopping({ socket }: IncomingMessage): boolean {
-  const server = (socket as { server?: Server } | undefined)?.server;
+  const server = socket?.server; // a mocked request may have no socket
   if (!server) return false;
   if (server.listening) listened.add(server);
   return !server.listening && listened.has(server);

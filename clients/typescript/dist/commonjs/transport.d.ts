@@ -17,7 +17,7 @@ export interface Options {
     /** The default of `RequestOptions.timeout`. */
     timeout?: number | undefined;
     /**
-     * Replaces the runtime's class, which Node.js 20 lacks. With `false`, the client uses only HTTP, and has no presence or events.
+     * Replaces the runtime's class. With `false`, the client uses only HTTP, and has no presence or events.
      *
      * The client opens its socket for the first subscription, or when calls follow each other closely. An unused socket closes after
      * 30 s in a browser, and after 250 ms elsewhere. On a slow link, a reply may take as long as its call's timeout.

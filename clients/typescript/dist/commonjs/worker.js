@@ -59,7 +59,7 @@ function worker(api, secret, tasks) {
 const listened = new WeakSet();
 /** Reports whether a request's server is closed. Node.js keeps serving the connections that were busy at that time. */
 function isStopping({ socket }) {
-    const server = socket?.server;
+    const server = socket?.server; // a mocked request may have no socket
     if (!server)
         return false;
     if (server.listening)
