@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -25,11 +26,7 @@ func claim(fsys FS, dir string) (*pebble.Lock, error) {
 	if err := prepare(fsys, dir); err != nil {
 		return nil, err
 	}
-	lock, err := pebble.LockDirectory(dir, fsys)
-	if err != nil {
-		return nil, explainLock(fsys, dir, err)
-	}
-	return lock, nil
+	return lockDirectory(fsys, dir)
 }
 
 // prepare creates the directory if necessary.
@@ -76,6 +73,21 @@ func create(fsys FS, dir string) error {
 		}
 	}
 	return nil
+}
+
+// lockDirectory locks the directory. It waits briefly for another process, because 'kill -9' returns before that process has
+// released its locks.
+func lockDirectory(fsys FS, dir string) (*pebble.Lock, error) {
+	const patience, interval = 2 * time.Second, 20 * time.Millisecond
+	for deadline := time.Now().Add(patience); ; time.Sleep(interval) {
+		lock, err := pebble.LockDirectory(dir, fsys)
+		if err == nil {
+			return lock, nil
+		}
+		if !machine.Is(err, syscall.EAGAIN) || time.Now().After(deadline) {
+			return nil, explainLock(fsys, dir, err)
+		}
+	}
 }
 
 func explainLock(fsys FS, dir string, err error) error {

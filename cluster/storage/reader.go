@@ -58,9 +58,9 @@ func (r *Reader) open() (err error) {
 	if err != nil {
 		return explain(fsys, dir, "recognize the store", err)
 	}
-	e.lock, err = pebble.LockDirectory(dir, fsys)
+	e.lock, err = lockDirectory(fsys, dir)
 	if err != nil {
-		return explainLock(fsys, dir, err)
+		return err
 	}
 	if _, err := e.files.verify(); err != nil {
 		return explain(fsys, dir, "verify the store", err)

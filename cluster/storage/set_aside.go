@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"runtime"
-
-	"github.com/cockroachdb/pebble/v2"
 )
 
 // SetAside moves an unused store to another path on the same file system, which must not
@@ -18,9 +16,9 @@ func SetAside(fsys FS, from, to string) error {
 	if _, err := fsys.Stat(to); !errors.Is(err, fs.ErrNotExist) {
 		return &Error{Kind: NotOurs, Dir: to, What: "the path already exists", Next: "move it away", Err: err}
 	}
-	lock, err := pebble.LockDirectory(from, fsys)
+	lock, err := lockDirectory(fsys, from)
 	if err != nil {
-		return explainLock(fsys, from, err)
+		return err
 	}
 	if runtime.GOOS == "windows" {
 		// Windows moves no directory with an open file. So the move also fails if another process takes the lock first.
