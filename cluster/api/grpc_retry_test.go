@@ -44,7 +44,8 @@ func dialRetrying(t *testing.T, target string) *retryingClient {
 	return c
 }
 
-func (*retryingClient) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (*retryingClient) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+
 func (*retryingClient) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 func (*retryingClient) HandleConn(context.Context, stats.ConnStats)                       {}
 

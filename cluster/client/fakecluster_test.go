@@ -157,7 +157,8 @@ func (n *fakeNode) on(answer func(c *messages.Call) *messages.Reply) { n.interce
 func (n *fakeNode) Route() *messages.Route                           { return n.route.Load() }
 func (n *fakeNode) Table() *messages.Table                           { return nil }
 func (n *fakeNode) Status(context.Context) (*apitypes.Status, error) { return &apitypes.Status{}, nil }
-func (n *fakeNode) Kinds() []*actors.Behavior                        { return []*actors.Behavior{counter.Behavior()} }
+
+func (n *fakeNode) Kinds() []*actors.Behavior { return []*actors.Behavior{counter.Behavior()} }
 
 func (n *fakeNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 	n.received.Add(1)

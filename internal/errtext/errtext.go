@@ -111,8 +111,8 @@ func WithoutAdvice(reason string) string {
 // FunctionFailure returns the code with which a message ends after [FunctionFailed], or "".
 func FunctionFailure(message string) string {
 	for _, wording := range FunctionFailed.Between("; ", " (") {
-		if at := strings.LastIndex(message, wording); at >= 0 {
-			if code, rest, closed := strings.Cut(message[at+len(wording):], ")"); closed && rest == "" {
+		if _, after, found := strings.CutLast(message, wording); found {
+			if code, rest, closed := strings.Cut(after, ")"); closed && rest == "" {
 				return code
 			}
 		}

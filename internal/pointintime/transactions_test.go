@@ -24,7 +24,8 @@ func (c *cluster) debit() *messages.Turn  { return c.set(payer, payer, "debited"
 func (c *cluster) credit() *messages.Turn { return c.set(payee, payee, "credited") }
 
 // stateRow, preparedRow and sendRow return the text of one row in the result of describe.
-func stateRow(partition int, state string) string    { return fmt.Sprintf("%d:%s ", partition, state) }
+func stateRow(partition int, state string) string { return fmt.Sprintf("%d:%s ", partition, state) }
+
 func preparedRow(partition int, state string) string { return fmt.Sprintf("%d?%s ", partition, state) }
 func sendRow(from, to int) string                    { return fmt.Sprintf("%d>%d ", from, to) }
 

@@ -3,6 +3,7 @@ package protocol
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -40,7 +41,7 @@ type Answers struct {
 // With returns the answers after another run.
 func (a Answers) With(asks []*Ask) Answers {
 	if len(a.Asks) > 0 {
-		asks = append(a.Asks[:len(a.Asks):len(a.Asks)], asks...)
+		asks = append(slices.Clip(a.Asks), asks...)
 	}
 	return Answers{Asks: asks, Waits: a.Waits + 1}
 }

@@ -43,9 +43,9 @@ func timersAdded(t *messages.Turn) (added int) {
 	return added
 }
 
-// Empty reports whether the copy has no actor.
+// Empty reports whether the copy has no actor. An unreadable copy is not empty.
 func (c *KindCopy) Empty() bool {
-	for range c.Actors() {
+	for range c.Actors() { //nolint:errcheck // the caller gets the error when it reads the actors
 		return false
 	}
 	return true
