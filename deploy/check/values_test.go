@@ -9,6 +9,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
@@ -206,7 +207,7 @@ func TestEveryReleaseNameGivesValidObjects(t *testing.T) {
 		decode(t, text)
 		set := statefulSet(t, text)
 		// Kubernetes labels each pod with the set's name and a hash.
-		problems := append(validation.IsDNS1035Label(set.Spec.ServiceName), validation.IsValidLabelValue(set.Name+"-0123456789")...)
+		problems := append(validation.IsDNS1035Label(set.Spec.ServiceName), content.IsLabelValue(set.Name+"-0123456789")...)
 		if len(problems) > 0 || seen[set.Name] || set.Namespace != "007" || set.Labels["app.kubernetes.io/instance"] != name {
 			t.Errorf("release %s: %v in %v", name, problems, set.ObjectMeta)
 		}
