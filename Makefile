@@ -313,7 +313,7 @@ profile: ## update the profile of 'make build', and check that the program still
 
 ##@ Packaging
 
-GORELEASER := go run github.com/goreleaser/goreleaser/v2@v2.20.7
+GORELEASER := go run github.com/goreleaser/goreleaser/v2@v2.17.0
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
 	$(GORELEASER) release --snapshot --clean
