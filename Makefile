@@ -337,7 +337,7 @@ endif
 VERSION ?= 0.0.0
 ARCH     = $(shell GOARCH=$(GOARCH) go env GOARCH)
 # nfpm runs on this machine, but gets the package's GOARCH.
-NFPM     = GOOS= GOARCH= go run -exec 'env GOARCH=$(ARCH)' github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+NFPM     = GOOS= GOARCH= go run -exec 'env GOARCH=$(ARCH)' github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 package: $(filter build,$(MAKECMDGOALS)) ## build Debian and RPM packages of VERSION for GOARCH from bin/ringmaster
 	@other=$$(go version -m '$(BIN)/ringmaster' | grep -Eo 'GO(OS|ARCH)=.*' | grep -vx -e GOOS=linux -e GOARCH=$(ARCH)); \
 	  [ -z "$$other" ] || { echo "bin/ringmaster was built with" $$other"; run 'make build package GOARCH=$(ARCH)'"; exit 1; }
