@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // directoryMode: a node's data is for its own user only.
@@ -79,12 +81,14 @@ func create(fsys FS, dir string) error {
 // released its locks.
 func lockDirectory(fsys FS, dir string) (*pebble.Lock, error) {
 	const patience, interval = 2 * time.Second, 20 * time.Millisecond
-	for deadline := time.Now().Add(patience); ; time.Sleep(interval) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	for {
 		lock, err := pebble.LockDirectory(dir, fsys)
 		if err == nil {
 			return lock, nil
 		}
-		if !machine.Is(err, syscall.EAGAIN) || time.Now().After(deadline) {
+		if !machine.Is(err, syscall.EAGAIN) || sched.Sleep(ctx, interval) != nil {
 			return nil, explainLock(fsys, dir, err)
 		}
 	}
