@@ -67,18 +67,29 @@ func (n integer) isFraction() bool {
 	return n.field.Name() == "nanos" && n.field.ParentFile().Package() == "google.protobuf"
 }
 
+// Numbers is a set of integers, in two's complement.
+type Numbers map[uint64]struct{}
+
+// Add adds the integers of a message.
+func (s Numbers) Add(m CheckedMessage) {
+	for _, n := range m.integers() {
+		s[n.bits] = struct{}{}
+	}
+}
+
 // Overflow describes a number in a turn's outputs that is the wrapped sum, difference or
 // product of two numbers in its inputs; "" if there is none. To rule out coincidences, it
 // ignores results that are small, close to an input, or the exact result of another operation.
 // It also ignores what makes no sense for points in time, of which a state may have many.
-// The last input is the request, and now the time of the turn.
-func Overflow(inputs, outputs []CheckedMessage, now time.Time) string {
+// The last input is the request, and now the time of the turn. stored has the numbers that the turn may have copied from a bucket.
+func Overflow(inputs, outputs []CheckedMessage, stored Numbers, now time.Time) string {
 	var results, all, operands, request []integer
 	for _, m := range outputs {
 		results = append(results, m.integers()...)
 	}
 	results = slices.DeleteFunc(results, func(n integer) bool {
-		return n.bits < nearby || (n.signed && -n.bits < nearby) || n.isFraction()
+		_, copied := stored[n.bits]
+		return n.bits < nearby || (n.signed && -n.bits < nearby) || n.isFraction() || copied
 	})
 	if len(results) == 0 {
 		return ""

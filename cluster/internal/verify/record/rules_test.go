@@ -12,6 +12,11 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
+func encoded(m proto.Message) CheckedMessage {
+	b, _ := proto.Marshal(m)
+	return CheckedMessage{m.ProtoReflect().Type(), b}
+}
+
 func TestOverflow(t *testing.T) {
 	i64, i32, u64 := wrapperspb.Int64, wrapperspb.Int32, wrapperspb.UInt64
 	large, medium := int64(6e18), int32(15e8)
@@ -41,14 +46,24 @@ func TestOverflow(t *testing.T) {
 		{"time plus a period", i64(now.UnixNano()), i64(8e18), i64(now.UnixNano() + 8e18), " + "},
 		{"difference of times", i64(earlier.UnixNano()), i64(now.UnixNano()), i32(int32(now.Sub(earlier))), " - "},
 	} {
-		encoded := func(m proto.Message) CheckedMessage {
-			b, _ := proto.Marshal(m)
-			return CheckedMessage{m.ProtoReflect().Type(), b}
-		}
-		got := Overflow([]CheckedMessage{encoded(test.before), encoded(test.request)}, []CheckedMessage{encoded(test.after)}, now)
+		got := Overflow([]CheckedMessage{encoded(test.before), encoded(test.request)}, []CheckedMessage{encoded(test.after)}, nil, now)
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
+	}
+}
+
+func TestNumberFromABucketIsNoOverflow(t *testing.T) {
+	inputs := []CheckedMessage{encoded(wrapperspb.UInt64(1)), encoded(wrapperspb.UInt64(3))}
+	outputs := []CheckedMessage{encoded(wrapperspb.UInt32(math.MaxUint32 - 1))}
+	stored := Numbers{}
+	stored.Add(encoded(wrapperspb.UInt32(math.MaxUint32)))
+	if got := Overflow(inputs, outputs, stored, time.Time{}); !strings.Contains(got, "1 - 3 overflows uint32") {
+		t.Errorf("with another number in a bucket: got %q, want the overflow", got)
+	}
+	stored.Add(outputs[0])
+	if got := Overflow(inputs, outputs, stored, time.Time{}); got != "" {
+		t.Errorf("with the number in a bucket: got %q, want no overflow", got)
 	}
 }
 
