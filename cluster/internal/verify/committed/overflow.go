@@ -37,7 +37,8 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 
 // checkOverflow checks one turn. before is the actor's earlier state, and stored has the numbers that earlier turns put into buckets.
 func (l *Log) checkOverflow(r TurnState, before []byte, stored record.Numbers) {
-	b, m := l.BehaviorOf(r.Turn), l.methodOf(r.Turn)
+	b := l.BehaviorOf(r.Turn)
+	m := l.methodOf(r.Turn)
 	if m == nil || r.Message.GetRejection() != nil {
 		return
 	}
