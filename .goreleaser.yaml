@@ -14,7 +14,7 @@ builds:
     goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
     # The same commit and Go version give the same files, on any machine.
-    flags: [-trimpath, -pgo=cmd/ringmaster/work.pgo, -gcflags=github.com/cockroachdb/pebble/v2/internal/cache=-d=pgoinline=0]
+    flags: [-trimpath, -pgo=cmd/ringmaster/work.pgo]
     ldflags: ['-s -w -X github.com/ringmaster/ringmaster/cmd.commit={{ printf "%.12s" .FullCommit }}']
     mod_timestamp: "{{ .CommitTimestamp }}"
 

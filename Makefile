@@ -65,8 +65,7 @@ else
 	$(GO_TEST) -timeout 0 ./cluster/sim -v -run '$(SIM)' -sim.first=$(FIRST) -sim.seeds=$(SEEDS)
 endif
 
-# The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache. .goreleaser.yaml has the same flags.
-PGO    := -pgo=cmd/ringmaster/work.pgo -gcflags=github.com/cockroachdb/pebble/v2/internal/cache=-d=pgoinline=0
+PGO    := -pgo=cmd/ringmaster/work.pgo
 COMMIT  = -X github.com/ringmaster/ringmaster/cmd.commit=$(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
 build: ## build bin/ringmaster with profile-guided optimization
 	go build -trimpath -tags pebblegozstd $(PGO) -ldflags '$(COMMIT)' -o '$(BIN)/ringmaster' ./cmd/ringmaster
