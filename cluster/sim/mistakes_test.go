@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -68,6 +69,32 @@ func TestHandlerBugsAreFound(t *testing.T) {
 		if (test.found == "" && !r.OK()) || !strings.Contains(strings.Join(r.violated, "\n"), test.found) {
 			t.Errorf("an actor that %s: %v", test.name, r)
 		}
+	}
+}
+
+func TestNumberFromAnAskIsNoOverflow(t *testing.T) {
+	type amount = *wrapperspb.UInt32Value
+	const budget = 3_000_000_000
+	const price = 2 * budget % (1 << 32)
+	getPrice := actors.NewQuery[*emptypb.Empty, amount]("product", "Price")
+	product := actors.Define("product", actors.Read(getPrice, func(actors.View[amount], *emptypb.Empty) (amount, error) {
+		return wrapperspb.UInt32(price), nil
+	}))
+	run := func(reply func(tx *actors.Tx[amount]) amount) *Result {
+		order := actors.Define("order", actors.On(actors.NewCommand[*emptypb.Empty, amount]("order", "Place"),
+			func(tx *actors.Tx[amount], _ *emptypb.Empty) (amount, error) {
+				tx.State.Value = budget
+				return reply(tx), nil
+			}))
+		return Run(Config{Behaviors: []*actors.Behavior{product, order}, Duration: 2 * time.Second, Clients: 2}, nil)
+	}
+
+	if r := run(func(tx *actors.Tx[amount]) amount { return getPrice.Ask(tx, "tea", nil).Get() }); !r.OK() {
+		t.Errorf("an order that copies the price: %v", r)
+	}
+	r := run(func(tx *actors.Tx[amount]) amount { return wrapperspb.UInt32(2 * tx.State.GetValue()) })
+	if !strings.Contains(strings.Join(r.violated, "\n"), "numbers do not overflow") {
+		t.Errorf("an order that computes the same number: %v", r)
 	}
 }
 

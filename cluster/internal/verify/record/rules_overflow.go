@@ -81,15 +81,15 @@ func (s Numbers) Add(m CheckedMessage) {
 // product of two numbers in its inputs; "" if there is none. To rule out coincidences, it
 // ignores results that are small, close to an input, or the exact result of another operation.
 // It also ignores what makes no sense for points in time, of which a state may have many.
-// The last input is the request, and now the time of the turn. stored has the numbers that the turn may have copied from a bucket.
-func Overflow(inputs, outputs []CheckedMessage, stored Numbers, now time.Time) string {
+// The last input is the request, and now the time of the turn. copied has the numbers that the turn may have read elsewhere.
+func Overflow(inputs, outputs []CheckedMessage, copied Numbers, now time.Time) string {
 	var results, all, operands, request []integer
 	for _, m := range outputs {
 		results = append(results, m.integers()...)
 	}
 	results = slices.DeleteFunc(results, func(n integer) bool {
-		_, copied := stored[n.bits]
-		return n.bits < nearby || (n.signed && -n.bits < nearby) || n.isFraction() || copied
+		_, isCopy := copied[n.bits]
+		return n.bits < nearby || (n.signed && -n.bits < nearby) || n.isFraction() || isCopy
 	})
 	if len(results) == 0 {
 		return ""
