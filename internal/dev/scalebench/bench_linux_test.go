@@ -18,18 +18,19 @@ var (
 	moveRate  = flag.String("move-rate", "0", "--move-rate of the nodes in BenchmarkMoves")
 )
 
-// compare runs two variants in turn, and reports their medians and the ratio of these.
+// compare runs two variants in turn, and reports their medians and the median of the ratios of the pairs.
 func compare(b *testing.B, unit string, base, other func() float64) {
 	b.Helper()
-	var bases, others []float64
-	for range *runs {
+	var bases, others, ratios []float64
+	for i := range *runs {
 		bases = append(bases, base())
 		others = append(others, other())
+		ratios = append(ratios, others[i]/bases[i])
 	}
 	b.Logf("%s of each run: %.0f, base %.0f", unit, others, bases)
 	b.ReportMetric(load.Median(bases), "base-"+unit)
 	b.ReportMetric(load.Median(others), unit)
-	b.ReportMetric(load.Median(others)/load.Median(bases), "ratio")
+	b.ReportMetric(load.Median(ratios), "ratio")
 }
 
 // BenchmarkCPU compares the nodes' CPU time per write with that of a single partition.
