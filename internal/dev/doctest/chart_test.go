@@ -7,7 +7,6 @@ import (
 	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -53,7 +52,8 @@ type ratio struct {
 var medianAndRange = regexp.MustCompile(`^([\d.]+) \(([\d.]+)–([\d.]+)\)$`)
 
 // find reads a bar's figures from the first table of its section that has the row and the column.
-func (b bar) find(page string) (r ratio, found bool) {
+func (b bar) find(t *testing.T, page string) (r ratio, found bool) {
+	t.Helper()
 	_, section, _ := strings.Cut(page, "# "+b.section+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for table := range strings.SplitSeq(section, "\n\n") {
@@ -67,11 +67,7 @@ func (b bar) find(page string) (r ratio, found bool) {
 		if m == nil {
 			break
 		}
-		number := func(i int) float64 {
-			f, _ := strconv.ParseFloat(m[i], 64)
-			return f
-		}
-		return ratio{b, m[1], number(1), number(2), number(3)}, true
+		return ratio{b, m[1], parseFigure(t, m[1]), parseFigure(t, m[2]), parseFigure(t, m[3])}, true
 	}
 	return r, false
 }
@@ -121,7 +117,7 @@ func TestReferenceChart(t *testing.T) {
 	page := pages(t)[scalePage]
 	var ratios []ratio
 	for _, b := range bars {
-		r, found := b.find(page)
+		r, found := b.find(t, page)
 		if !found {
 			t.Fatalf("%s has no figure with a range for the chart's bar %q", scalePage, b)
 		}
