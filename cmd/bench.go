@@ -91,8 +91,7 @@ does not verify the data.`,
 	f.IntVar(&b.load.Keys, "keys", 10_000, "number of actors to call")
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.Var(cli.SizeFlag(&b.valueBytes, 1), "value-bytes", "size of a register's value")
-	_ = c.RegisterFlagCompletionFunc("workload",
-		cobra.FixedCompletions([]string{"counter", "register", bench.Transfer, bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
+	cli.OfferValues(f, "workload", []string{"counter", "register", bench.Transfer, bench.Workflow})
 	return c
 }
 

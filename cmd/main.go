@@ -91,6 +91,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	app := newApp(cli.Env{
 		In: streams.In, Out: streams.Out, Err: streams.Err, NoColor: os.Getenv("NO_COLOR") != "",
 		Behaviors: p.Behaviors, Scenarios: p.Scenarios, Program: self, Version: version, Getenv: os.LookupEnv,
+		Completing: cli.IsCompletionRequest(args),
 	})
 	app.args = args
 	root := app.tree

@@ -93,6 +93,7 @@ Create a project with 'ringmaster new', or try a local cluster with
 	addHelp(root)
 	a.Program.AddCompletion(root)
 	cli.EveryCommand(root, cli.MakeLenient)
+	cli.EveryCommand(root, a.RegisterOfferedValues)
 	return root
 }
 

@@ -113,13 +113,10 @@ simulation makes up their results.`,
 	f.StringVar(&cfg.report, "report", simdriver.DefaultReportDir, "directory for the failure report")
 	f.BoolVar(&cfg.worker, "worker", false, "run jobs from standard input")
 	_ = f.MarkHidden("worker")
-	complete := func(flag string, names []string) {
-		_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
-	}
-	complete("kind", env.Kinds())
-	complete("scenario", append(scenarios.Names(scenarios.WithExamples(env.Scenarios, env.Behaviors)), scenarios.Generated))
-	complete("plant", plantNames())
-	complete("faults", sim.Classes())
+	cli.OfferValues(f, "kind", env.Kinds())
+	cli.OfferValues(f, "scenario", append(scenarios.Names(scenarios.WithExamples(env.Scenarios, env.Behaviors)), scenarios.Generated))
+	cli.OfferValues(f, "plant", plantNames())
+	cli.OfferValues(f, "faults", sim.Classes())
 	cfg.out.AddFlags(c)
 	return c
 }

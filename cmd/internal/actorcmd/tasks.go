@@ -57,8 +57,8 @@ with 4 if a node does not answer.`,
 	f.String("node", "", "show only the tasks of this node")
 	f.IntVar(&limit, "limit", 100, "maximum number of rows, oldest first; 0: only count")
 	states := []string{apitypes.TaskRunning, apitypes.TaskWaiting, apitypes.TaskRetrying, apitypes.TaskFinishing, apitypes.TaskStuck}
-	_ = c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(states, cobra.ShellCompDirectiveNoFileComp))
-	_ = c.RegisterFlagCompletionFunc("node", cli.CompleteMember(&v.Remote))
+	cli.OfferValues(c.Flags(), "state", states)
+	env.OfferMembers(c, "node", &v.Remote)
 	return c
 }
 

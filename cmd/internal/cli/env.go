@@ -21,6 +21,9 @@ type Env struct {
 	Version string
 	// Getenv looks up an environment variable.
 	Getenv func(name string) (string, bool)
+	// Completing is set if a shell asks for completions. Only then may flags be registered for completion, because cobra keeps
+	// them in a global map. Each call of cmd.Run would otherwise leave all its commands in memory.
+	Completing bool
 }
 
 // Fixtures are the kinds that the stock program serves only for its commands chaos and bench. Human-readable lists of kinds

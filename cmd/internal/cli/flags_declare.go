@@ -45,9 +45,6 @@ func (g FlagGroup) Add(name string, field any, usage string, options ...FlagOpti
 	for _, apply := range options {
 		apply(f, name)
 	}
-	if choices := f.Lookup(name).Annotations[choicesKey]; choices != nil {
-		_ = g.Command.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))
-	}
 }
 
 // Default sets a field to the default of its flag, and returns the field for [FlagGroup.Add].
@@ -91,7 +88,7 @@ func TakesPath(f *pflag.FlagSet, name string) { annotate(f, name, pathKey) }
 func Choices(values ...string) FlagOption {
 	return func(f *pflag.FlagSet, name string) {
 		TakesName(f, name)
-		annotate(f, name, choicesKey, values...)
+		OfferValues(f, name, values)
 	}
 }
 

@@ -18,7 +18,7 @@ var formats = []string{"table", "wide", "json", "jsonl", "yaml", "name"}
 // AddFlags adds --output to a command.
 func (o *Output) AddFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.Format, "output", "o", "table", "output format: "+strings.Join(formats, ", "))
-	_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
+	OfferValues(c.Flags(), "output", formats)
 }
 
 // Check rejects an unknown format. A command that changes something calls it first.

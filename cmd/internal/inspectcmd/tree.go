@@ -60,7 +60,7 @@ actors. Healthy replicas are only counted; --node or -o wide lists them.`,
 	}
 	v.AddFlags(c)
 	c.Flags().StringVar(&node, "node", "", "show only this node, with all its replicas")
-	_ = c.RegisterFlagCompletionFunc("node", cli.CompleteMember(&v.Remote))
+	env.OfferMembers(c, "node", &v.Remote)
 	return c
 }
 

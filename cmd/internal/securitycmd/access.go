@@ -152,7 +152,7 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 	f.BoolVar(&t.tickets, "tickets", false, "allow issuing tickets to end users, within the token's own rights")
 	f.BoolVar(&t.grant.ReadState, "read-state", false, "allow reading states and events of actors")
 	f.StringVar(&t.expires, "expires", "", "time until the token expires, such as 90d, or a date; default: never")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(access.RoleNames(), cobra.ShellCompDirectiveNoFileComp))
+	cli.OfferValues(c.Flags(), "role", access.RoleNames())
 	return c
 }
 

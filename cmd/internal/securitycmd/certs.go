@@ -175,7 +175,7 @@ that CA, run the same command again.`,
 	certsFlags(c, &d)
 	cli.SecretFlag(c, &secretFile)
 	c.Flags().StringSliceVar(&roles, "role", nil, strings.Join(clientRoles, ", "))
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(clientRoles, cobra.ShellCompDirectiveNoFileComp))
+	cli.OfferValues(c.Flags(), "role", clientRoles)
 	return c
 }
 

@@ -93,7 +93,7 @@ repeated, all must match. It needs the permission to read states.`,
 	f.IntVar(&flags.limit, "limit", 100, "maximum number of runs; 0: all")
 	// Variables that were set for 'events' or 'actors' must not hide runs.
 	cli.DisableVariables(c.Flags(), "status", "attribute", "since", "before", "after")
-	_ = c.RegisterFlagCompletionFunc("status", cobra.FixedCompletions(statusWords, cobra.ShellCompDirectiveNoFileComp))
+	cli.OfferValues(c.Flags(), "status", statusWords)
 	return c
 }
 
