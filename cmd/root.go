@@ -93,7 +93,9 @@ Create a project with 'ringmaster new', or try a local cluster with
 	addHelp(root)
 	a.Program.AddCompletion(root)
 	cli.EveryCommand(root, cli.MakeLenient)
-	cli.EveryCommand(root, a.RegisterOfferedValues)
+	if a.Completing {
+		cli.EveryCommand(root, cli.RegisterOfferedValues)
+	}
 	return root
 }
 

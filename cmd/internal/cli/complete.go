@@ -15,28 +15,24 @@ func IsCompletionRequest(args []string) bool {
 	return len(args) > 0 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd)
 }
 
-// OfferValues names the values that complete a flag. They take effect with [Env.RegisterOfferedValues].
+// OfferValues names the values that complete a flag. They take effect with [RegisterOfferedValues].
 func OfferValues(f *pflag.FlagSet, name string, values []string) {
 	annotate(f, name, choicesKey, values...)
 }
 
-// RegisterOfferedValues passes the values of a command's flags to cobra; see [OfferValues].
-func (env *Env) RegisterOfferedValues(c *cobra.Command) {
+// RegisterOfferedValues passes the values of a command's flags to cobra. Call it only if [Env.Completing] is set.
+func RegisterOfferedValues(c *cobra.Command) {
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if values, ok := f.Annotations[choicesKey]; ok {
-			env.completeFlag(c, f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 		}
 	})
 }
 
 // OfferMembers completes a flag with the names of the cluster's members.
 func (env *Env) OfferMembers(c *cobra.Command, name string, r *nodeapi.Remote) {
-	env.completeFlag(c, name, CompleteMember(r))
-}
-
-func (env *Env) completeFlag(c *cobra.Command, name string, complete cobra.CompletionFunc) {
 	if env.Completing {
-		_ = c.RegisterFlagCompletionFunc(name, complete) // it fails only for an unknown or repeated flag
+		_ = c.RegisterFlagCompletionFunc(name, CompleteMember(r)) // it fails only for an unknown or repeated flag
 	}
 }
 
