@@ -245,7 +245,8 @@ func TestTenThousandLiveQueries(t *testing.T) {
 			"many":      func(i int64) (string, int64) { return fmt.Sprint(i), 0 },
 			"slow":      func(i int64) (string, int64) { return "", 2000 + i%slowFollowers },
 		} {
-			ctx := within(t, 3*patience)
+			// Under the race detector, a shape can need more than a minute of a busy machine.
+			ctx := within(t, 15*patience)
 			keys := map[string]bool{}
 			var joined, done sync.WaitGroup
 			for i := range int64(followers) {
