@@ -130,9 +130,12 @@ func (g *gathering) alternatives() []uint64 {
 
 // widen plans further reads where parts may lack actors or states of the page, and reports whether there are any.
 func (g *gathering) widen(found []*messages.FoundActor) (open bool, err error) {
-	var last []byte // nil if the page has room for more
+	// last is the position of the page's last actor. Each part must be read up to end. Both are nil if the page has room for more.
+	var last, end []byte
 	if n, full := g.cut(found); full {
 		last = found[n-1].GetPosition()
+		// If a large state has ended the page, an actor before it may still fit.
+		end = found[min(n, g.limit-1)].GetPosition()
 	}
 	for _, p := range g.parts {
 		next := p.found.GetNext()
@@ -142,7 +145,7 @@ func (g *gathering) widen(found []*messages.FoundActor) (open bool, err error) {
 		case missing:
 			p.stateBytes = max(need, min(2*need, actors.PageBytesMax)) // they may grow meanwhile
 			p.found, open = nil, true
-		case len(next) > 0 && (last == nil || g.compare(next, last) < 0):
+		case len(next) > 0 && (end == nil || g.compare(next, end) < 0):
 			left := g.limit - g.countUpTo(found, next)
 			rest := portion{span: p.span, after: next, limit: left, each: left, stateBytes: p.stateBytes}
 			g.parts = append(g.parts, &part{portion: rest})

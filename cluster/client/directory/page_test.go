@@ -94,6 +94,21 @@ func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
 	})
 }
 
+// The second partition's first answer ends at "e". The large "g" must not end the page before "f" is read.
+func TestLargeStateEndsPageOnlyIfItIsNext(t *testing.T) {
+	s := &statePartitions{
+		keys:  [][]string{{"a", "b", "g"}, {"c", "d", "e", "f"}},
+		sizes: map[string]int{"a": 1 << 20, "b": 1, "g": 1 << 20},
+	}
+	page, err := s.reader().Page(t.Context(), actors.ListQuery{States: true, Limit: 10}, Freshness{}, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(page.Actors) != 6 || page.Next != "f" {
+		t.Errorf(`got %d actors and the cursor %q, want 6 and "f"`, len(page.Actors), page.Next)
+	}
+}
+
 func TestLargeStatesTravelOnlyIfTheyAreOnThePage(t *testing.T) {
 	for size, want := range map[int]struct{ actors, questions int }{2 << 10: {20, 256}, 1 << 20: {2, 258}} {
 		s := &statePartitions{keys: make([][]string, 256), sizes: map[string]int{}}
