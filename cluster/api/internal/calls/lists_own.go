@@ -119,7 +119,7 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 	q.Offset = offset
 	q.WithTotal = false
 	for _, r := range ranges {
-		if q.Limit == 0 || stateBytes >= actors.PageBytesMax {
+		if q.Limit == 0 {
 			all.Next = all.Actors[len(all.Actors)-1].GetKey()
 			break
 		}
@@ -127,17 +127,21 @@ func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.List
 		if err != nil {
 			return nil, err
 		}
-		all.Actors = append(all.Actors, part.Actors...)
-		all.Next = part.Next
 		all.Count, all.LagMillis = all.Count+part.Count, max(all.LagMillis, part.LagMillis)
+		all.Next = part.Next
+		for _, a := range part.Actors {
+			stateBytes += len(a.GetState())
+			if stateBytes > actors.PageBytesMax && len(all.Actors) > 0 {
+				all.Next = all.Actors[len(all.Actors)-1].GetKey()
+				break
+			}
+			all.Actors = append(all.Actors, a)
+		}
 		if all.Next != "" {
 			break
 		}
 		q.Offset = 0
 		q.Limit -= len(part.Actors)
-		for _, a := range part.Actors {
-			stateBytes += len(a.GetState())
-		}
 	}
 	return all, nil
 }
