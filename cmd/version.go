@@ -17,7 +17,7 @@ import (
 )
 
 // version is the version of this source. Nodes exchange it for display.
-const version = "0.7.0"
+const version = "0.8.0-dev"
 
 // commit is set by 'make build' and by releases.
 var commit string //nolint:gochecknoglobals // set by the linker

@@ -12,7 +12,7 @@ import tarfile
 import zipfile
 from pathlib import Path
 
-_VERSION = "0.7.0"
+_VERSION = "0.8.0-dev"
 _METADATA = f"""Metadata-Version: 2.2
 Name: ringmaster-client
 Version: {_VERSION}
