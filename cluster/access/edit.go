@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/yamlfile"
@@ -118,13 +118,12 @@ func edited(text []byte, change func(*editor) error) ([]byte, error) {
 		*revision = yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatUint(e.file.Revision+1, 10), LineComment: revision.LineComment}
 	}
 	keepReadable(e.root, make(map[*yaml.Node]bool))
-	encoder := yaml.NewEncoder(&out)
-	encoder.SetIndent(2)
-	for _, d := range documents {
-		if err := encoder.Encode(d); err != nil {
-			return nil, err
-		}
+	// An entry that its author wrote on one line stays on one line.
+	encoded, err := yaml.Dump(documents, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1), yaml.WithAllDocuments())
+	if err != nil {
+		return nil, err
 	}
+	out.Write(encoded)
 	_, err = Parse(out.Bytes())
 	return out.Bytes(), err
 }

@@ -83,7 +83,7 @@ func TestProblems(t *testing.T) {
 			"IPv6 in a list", "a.yaml", "name: x\njoin: [a:1, [fd00::1]:2]\n",
 			"2: an item of join is not a plain value; put text with brackets",
 		},
-		{"IPv6 first in a list", "a.yaml", "name: x\njoin: [[::1]:2]\n", "2: YAML does not take [::1]:2 as text"},
+		{"IPv6 first in a list", "a.yaml", "name: x\njoin: [[::1]:2]\n", "2: an item of join is not a plain value; put text with brackets"},
 		{"IPv6 as an item", "a.yaml", "join:\n- '[::1]:1'\n- [::2]:2\n", "3: YAML does not take [::2]:2 as text"},
 		{"a wildcard", "a.yaml", "listen: *:7420\n", "1: YAML does not take *:7420 as text"},
 		{"open quotes", "a.yaml", "name: x\nzone: \"y\nlisten: z\n", "2: invalid YAML"},

@@ -3,7 +3,7 @@ package configfile
 import (
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/ringmaster/ringmaster/internal/yamlfile"
 )

@@ -112,7 +112,7 @@ var handEdits = map[string][]struct{ old, with, want string }{
 		{end, "certificates:\n  - {name: phone, revoked: true}\n", "line 26: certificates is already set in line 11"},
 		// Documents.
 		{end, "---\ncertificates:\n  - {name: phone, revoked: true}\n", "line 26: a second document begins"},
-		{end, "...\ncertificates: []\n", "line 27: invalid YAML"},
+		{end, "...\ncertificates: []\n", "line 27: a second document begins"},
 		{end, "---\n# users: []\n", same},
 		{"revision: 3", "---\n# rules\n---\nrevision: 3", same},
 		// Values of another type.

@@ -12,7 +12,7 @@ import (
 	"sort"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // A LineError is a mistake in a line of a file.
@@ -128,6 +128,10 @@ func syntaxProblem(text []byte) *LineError {
 	errorIn := func(count int) string {
 		// For a block that starts in the first line, the parser would name the end of the text.
 		_, err := Documents([]byte("\n" + strings.Join(lines[:count], "")))
+		// An open quote fails wherever the text ends, so only the place where it opens identifies the error.
+		if e, ok := errors.AsType[*yaml.LoadError](err); ok && e.Stage == yaml.ScannerStage && e.ContextMark.Line > 0 {
+			return fmt.Sprintf("yaml: line %d: %s", e.ContextMark.Line, e.Message)
+		}
 		return fmt.Sprint(err)
 	}
 	message := errorIn(len(lines))

@@ -3,11 +3,10 @@ package term
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // yamlOf converts a JSON document to YAML with the same order of keys.
@@ -15,16 +14,14 @@ func yamlOf(document []byte) ([]byte, error) {
 	tokens := json.NewDecoder(bytes.NewReader(document))
 	tokens.UseNumber() // a float64 would round 64-bit integers
 	root, err := yamlNode(tokens)
-	var out bytes.Buffer
+	var out []byte
 	if err == nil {
-		encoder := yaml.NewEncoder(&out)
-		encoder.SetIndent(2)
-		err = errors.Join(encoder.Encode(root), encoder.Close())
+		out, err = yaml.Dump(root, yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("output as YAML: %w", err)
 	}
-	return out.Bytes(), nil
+	return out, nil
 }
 
 // plainKey matches keys such as node_id, which need no quotes unless they are a yamlWord.

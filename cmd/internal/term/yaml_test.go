@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 func TestYAML(t *testing.T) {
@@ -34,6 +34,10 @@ z: "0"
 		if diff := cmp.Diff(want, string(got)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", document, diff)
 		}
+	}
+	long := `"` + strings.Repeat("a long text ", 20) + `"`
+	if got, err := yamlOf([]byte(long)); err != nil || string(got) != long+"\n" {
+		t.Errorf("a long text became %q, %v", got, err)
 	}
 	if _, err := yamlOf([]byte(`{"a":`)); err == nil {
 		t.Error("half a document: no error")

@@ -166,7 +166,7 @@ var dependencies = []dependency{
 		"the token buckets that limit the requests of each end user and socket, and the reads of the disk check",
 	},
 	{
-		"go.yaml.in/yaml/v3",
+		"go.yaml.in/yaml/v4",
 		[]string{"cluster/access", "cmd/configfile", "cmd/internal/project", "cmd/internal/term", "internal/yamlfile"},
 		[]string{"clients", "cluster", "cluster/access", "cmd/configfile", "cmd/internal/term"},
 		"reads files that people write, with the line of each mistake, and writes -o yaml",
