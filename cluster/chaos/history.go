@@ -17,6 +17,7 @@ import (
 type recorded interface {
 	// recordFile returns "" if they write none, or if the cluster had data before it.
 	recordFile() string
+	partitions() int
 }
 
 // startRecord removes the record of an earlier cluster. If that cluster's data is still there, the nodes write none.
@@ -36,6 +37,8 @@ func (p *Processes) recordFile() string {
 	}
 	return filepath.Join(p.cfg.Dir, "turns.record")
 }
+
+func (p *Processes) partitions() int { return p.cfg.Partitions }
 
 func (c Config) recordFile() string {
 	if t, ok := c.Target.(recorded); ok {
@@ -57,7 +60,7 @@ func (r *run) startChecks() (err error) {
 		return nil
 	}
 	r.bench.generator = newGenerator(r.bench, r.clock.Now)
-	r.checker, err = verify.Open(verify.Config{
+	r.checker, err = verify.Open(r.target.(recorded).partitions(), verify.Config{
 		File: file, Behaviors: r.cfg.Behaviors, Start: r.rec.zero, Committed: r.bench.generator.committed,
 		Violation: func(text string) { r.verifier.violate("%s", text) },
 	})

@@ -78,10 +78,8 @@ func newWorld(cfg Config, start launcher) *World {
 	for range cfg.Nodes {
 		w.fleet.Add(cfg.Expect)
 	}
-	w.committed = committed.New(committed.Config{
-		World: auditedFleet{w.fleet}, History: w.history, Behaviors: cfg.Behaviors, Previous: cfg.Previous,
-		Partitions: cfg.Partitions, Unchecked: cfg.Unjudged,
-	})
+	w.committed = committed.New(auditedFleet{w.fleet}, cfg.Partitions, cfg.Behaviors, w.history,
+		committed.Options{Previous: cfg.Previous, Unchecked: cfg.Unjudged})
 	w.nodes = launch.New(launch.Config{
 		Seed: cfg.Seed, Partitions: cfg.Partitions, Replicas: cfg.Replicas, SharedLogs: cfg.SharedLogs, Manual: cfg.Manual,
 		Behaviors: cfg.Behaviors, Swarm: cfg.Faults.Swarm, AwaitRestore: cfg.Backup != nil,

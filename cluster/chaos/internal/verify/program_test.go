@@ -110,7 +110,7 @@ func (d defect) Planted(name string) bool { return name == string(d) }
 // open returns a checker that passes its violations to found.
 func open(t *testing.T, file string, behaviors []*actors.Behavior, found func(string)) *Checker {
 	t.Helper()
-	c, err := Open(Config{
+	c, err := Open(partitions, Config{
 		File: file, Behaviors: behaviors, Start: time.Now(), Violation: found, Committed: func(*committed.Turn, *consistency.ActorState) {},
 	})
 	if err != nil {
@@ -133,7 +133,7 @@ func run(
 		cancel()
 	})
 	local, err := cluster.StartLocal(ctx, 1, cluster.Config{
-		Listen: "127.0.0.1:0", Behaviors: behaviors, Partitions: 2, Replicas: 1, TickInterval: 10 * time.Millisecond,
+		Listen: "127.0.0.1:0", Behaviors: behaviors, Partitions: partitions, Replicas: 1, TickInterval: 10 * time.Millisecond,
 		AllowChaos: true, DebugRecord: file, Faults: planted, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
@@ -158,4 +158,8 @@ func run(
 	return file, violations
 }
 
-const checkPause = 5 * time.Millisecond
+const (
+	checkPause = 5 * time.Millisecond
+	// partitions exceeds the node's groups, so that one entry has parts of several partitions.
+	partitions = 16
+)

@@ -61,13 +61,13 @@ type Checker struct {
 	turnBytes int
 }
 
-// Open returns the checker of a record that starts with an empty cluster.
-func Open(cfg Config) (*Checker, error) {
+// Open returns the checker of a record that starts with an empty cluster of so many partitions.
+func Open(partitions int, cfg Config) (*Checker, error) {
 	c := &Checker{
 		cfg: cfg, world: &world{report: cfg.Violation, violated: map[string]bool{}, zero: cfg.Start.UnixNano()},
 		attempts: map[actors.TaskInfo]func([]byte, error){}, turnBytes: 48 << 20,
 	}
-	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
+	c.stream = committed.NewStream(c.world, partitions, cfg.Behaviors)
 	c.behaviors = c.stream.BehaviorsOf(committed.NewRelease)
 	c.runs = workflows.NewChecker(c.stream.Log, false)
 	c.calls = newCalls(c.stream)

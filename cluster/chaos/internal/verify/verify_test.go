@@ -253,3 +253,33 @@ func TestPlantedDefects(t *testing.T) {
 		})
 	}
 }
+
+// The parts of an entry reach the record in the order of their partitions, which is not that of a transaction's actors.
+func TestTransactionsOfManyActorsAreSound(t *testing.T) {
+	payAll := actors.NewCommand[*text, *text]("payer", "PayAll")
+	credit := actors.NewInternalCommand[*text, *text]("payee", "Credit")
+	behaviors := []*actors.Behavior{
+		actors.Define("payer", actors.On(payAll, func(tx *actors.Tx[*text], payees *text) (*text, error) {
+			for _, key := range payees.GetValue() {
+				credit.Send(tx, string(key), payees, actors.Atomic())
+			}
+			return nil, nil
+		})),
+		actors.Define("payee", actors.On(credit, func(tx *actors.Tx[*text], _ *text) (*text, error) {
+			tx.State.Value += "+"
+			return nil, nil
+		})),
+	}
+	_, violations := run(t, behaviors, "", func(ctx context.Context, c actors.Directory) error {
+		const payees = "abcdefghijklmno"
+		for n := 2; n <= len(payees); n++ {
+			if _, err := payAll.Call(ctx, c, strconv.Itoa(n), wrapperspb.String(payees[:n])); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if len(violations) > 0 {
+		t.Errorf("violations of a correct program: %q", violations)
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,14 +38,13 @@ func (l *Log) awaitsSender(part *entryPart) bool {
 // missingCause returns the partition of a turn that must precede t, and has not arrived.
 func (l *Log) missingCause(e *Entry, t *messages.Turn) (partition uint64, missing bool) {
 	cause := cmp.Or(t.GetPrepared().GetTurn(), t).GetCause()
-	partitionOf := func(id actors.ActorID) uint64 { return ring.Partition(id.Kind, id.Key, uint32(l.Partitions)) }
 	if own := l.locks[actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}]; t.GetDecides() && own != nil && own.isFollowed(l) {
-		return partitionOf(own.waitsFor()), true
+		return l.PartitionOf(own.waitsFor()), true
 	}
 	if locked := cause.GetAtomic().GetLocked(); len(locked) > 0 && t.GetPrepared() != nil {
 		id := actorOf(locked[len(locked)-1])
 		sender := l.locks[id]
-		return partitionOf(id), sender == nil || atomicIDOf(sender.row.GetRequest()) != atomicIDOf(t.GetPrepared().GetTurn().GetRequest())
+		return l.PartitionOf(id), sender == nil || atomicIDOf(sender.row.GetRequest()) != atomicIDOf(t.GetPrepared().GetTurn().GetRequest())
 	}
 	d := cause.GetDelivery()
 	if d == nil {

@@ -32,16 +32,11 @@ type World interface {
 	Blame(at int64, actor actors.ActorID)
 }
 
-// Config configures a Log.
-type Config struct {
-	World World
-	// History has the operations of clients. The log adds those that no client requested.
-	History   *consistency.History
-	Behaviors []*actors.Behavior
+// Options are for simulations. The zero value suits any run of one program. Whatever each run must state is a
+// parameter of [New] instead, so that no caller can leave it out.
+type Options struct {
 	// Previous are the behaviors that a deploy replaces; see [Log.Elected].
 	Previous []*actors.Behavior
-	// Partitions of the ring, without the system partition.
-	Partitions int
 	// Unchecked are the kinds whose histories are not checked.
 	Unchecked []string
 }
@@ -62,7 +57,11 @@ const (
 // on disk and all later replicas are compared with it. Each entry is checked as it arrives,
 // so a violation is reported at the moment it happens.
 type Log struct {
-	Config
+	Options
+	World World
+	// History has the operations of clients. The log adds those that no client requested.
+	History   *consistency.History
+	Behaviors []*actors.Behavior
 	// Coverage counts what ran.
 	Coverage *coverage.Report
 	// Stranded, if set, selects the work that [Log.Pending] ignores, because no node has its handler.
@@ -70,6 +69,8 @@ type Log struct {
 	// Abandoned is set once the cluster has lost committed entries on purpose. The log then ignores further entries.
 	Abandoned bool
 
+	// ringSize is the number of partitions, without the system partition.
+	ringSize         int
 	byKind, previous map[string]*actors.Behavior
 	// masters maps each mastership of a deploy to its release.
 	masters    map[mastership]Release
@@ -249,10 +250,11 @@ type requestKey struct {
 	sequence  uint64
 }
 
-// New returns an empty log.
-func New(cfg Config) *Log {
+// New returns the empty log of a cluster that has so many partitions, without the system partition.
+func New(world World, partitions int, behaviors []*actors.Behavior, history *consistency.History, options Options) *Log {
 	return &Log{
-		Config: cfg, byKind: byKind(cfg.Behaviors), previous: byKind(cfg.Previous), masters: map[mastership]Release{},
+		Options: options, World: world, History: history, Behaviors: behaviors, ringSize: partitions,
+		byKind: byKind(behaviors), previous: byKind(options.Previous), masters: map[mastership]Release{},
 		partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{},
 		asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
@@ -262,7 +264,7 @@ func New(cfg Config) *Log {
 		relations: map[actors.ActorID]map[relationKey]*relation{}, topics: map[string]map[subscription]*subscriber{},
 		erasedAt: map[actors.ActorID]uint64{}, askWaits: map[askingTurn]askWait{},
 		members:  map[actors.ActorID]map[string]*messages.PresenceMember{},
-		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
+		Coverage: coverage.New(behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
 	}
 }
 
@@ -384,6 +386,7 @@ func (l *Log) effects(part *entryPart) {
 // turn checks one turn. Its cause comes first, because the turn consumes it.
 func (l *Log) turn(b *partitionLog, r *Turn) {
 	t := r.Message
+	l.placed(r)
 	l.request(r)
 	switch cause := t.GetCause(); {
 	case cause.GetDelivery() != nil:
@@ -434,6 +437,18 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	if t.GetFenced() &&
 		(t.GetState() != nil || len(t.GetSends())+len(t.GetTimers())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetBuckets()) > 0) {
 		l.World.Violate("a fenced request has no effects", "%s", r.Place())
+	}
+}
+
+// PartitionOf returns the partition of an actor.
+func (l *Log) PartitionOf(id actors.ActorID) uint64 {
+	return ring.Partition(id.Kind, id.Key, uint32(l.ringSize))
+}
+
+// placed checks that a turn is in its actor's partition. If the log has a wrong number of partitions, this fails at once.
+func (l *Log) placed(r *Turn) {
+	if want := l.PartitionOf(r.Actor); want != r.Partition && l.behavior(r.Actor.Kind) != nil {
+		l.violate("an actor has one partition", r, "belongs in partition %d of %d", want, l.ringSize)
 	}
 }
 

@@ -25,7 +25,7 @@ func (l *Log) Expect(b Backup) (keys map[string][]string) {
 	keys = map[string][]string{}
 	waiting, got := map[streamID]map[uint64]*messages.Send{}, map[streamID]*messages.SessionRow{}
 	newest := map[streamID]uint64{}
-	for p := uint64(1); p <= uint64(l.Partitions); p++ {
+	for p := uint64(1); p <= uint64(l.ringSize); p++ {
 		err := b.Chunks(p, func(chunk *messages.BackupChunk) error {
 			for _, d := range chunk.GetApplied().GetLastSends() {
 				newest[streamID{p, d.GetPartition()}] = d.GetSequence()

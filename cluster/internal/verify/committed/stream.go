@@ -33,13 +33,15 @@ type Stream struct {
 	noEffects *messages.Turn
 }
 
-// NewStream returns an empty stream. It needs no Config.History, because the world's time orders all events.
-func NewStream(cfg Config) *Stream {
-	cfg.History = &consistency.History{}
-	s := &Stream{Log: New(cfg), recent: map[actors.ActorID][]TurnState{}, uncounted: coverage.New(), noEffects: &messages.Turn{}}
+// NewStream returns an empty stream; see [New]. It needs no history, because the world's time orders all events.
+func NewStream(world World, partitions int, behaviors []*actors.Behavior) *Stream {
+	s := &Stream{
+		Log:    New(world, partitions, behaviors, &consistency.History{}, Options{}),
+		recent: map[actors.ActorID][]TurnState{}, uncounted: coverage.New(), noEffects: &messages.Turn{},
+	}
 	old := &Turn{Entry: &Entry{}, Message: s.noEffects}
 	s.oldSend = &sendRecord{by: old, taken: old}
-	for _, b := range cfg.Behaviors {
+	for _, b := range behaviors {
 		s.markUnsearchable(b.Kind()) // streams never run the linearizability search
 	}
 	return s

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -52,7 +51,7 @@ func (r *Rollout) missing(release committed.Release, h handler) (_ handler, lack
 
 // masterRelease returns the release of an actor's master; "" if it has none.
 func (r *Rollout) masterRelease(id actors.ActorID) committed.Release {
-	return r.started[r.Fleet.MasterOf(ring.Partition(id.Kind, id.Key, uint32(r.Log.Partitions)))]
+	return r.started[r.Fleet.MasterOf(r.Log.PartitionOf(id))]
 }
 
 // Served returns the behaviors of the kinds that every node has.
