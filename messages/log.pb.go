@@ -1355,7 +1355,10 @@ type AtomicSend struct {
 	// See Send. Sent from level 7 on, as is in_order.
 	Overtakes bool `protobuf:"varint,12,opt,name=overtakes,proto3" json:"overtakes,omitempty"`
 	// The transaction runs again after ABORT_OUT_OF_ORDER, so no send may overtake another.
-	InOrder       bool `protobuf:"varint,13,opt,name=in_order,json=inOrder,proto3" json:"in_order,omitempty"`
+	InOrder bool `protobuf:"varint,13,opt,name=in_order,json=inOrder,proto3" json:"in_order,omitempty"`
+	// The time within which the handler should end; 0: any. If the command would have to wait longer for its actor, the receiver
+	// refuses it with ABORT_BUSY. Only a first attempt has it. Releases before 0.8 ignore it.
+	WaitMs        uint32 `protobuf:"varint,14,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1479,6 +1482,13 @@ func (x *AtomicSend) GetInOrder() bool {
 		return x.InOrder
 	}
 	return false
+}
+
+func (x *AtomicSend) GetWaitMs() uint32 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
 }
 
 // Erasure is what a turn that erases its actor adds to a deletion.
@@ -6172,7 +6182,7 @@ const file_log_proto_rawDesc = "" +
 	"\arequest\x18\x04 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x14\n" +
 	"\x05began\x18\x05 \x01(\x03R\x05began\x12.\n" +
 	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
-	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xbd\x03\n" +
+	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xd6\x03\n" +
 	"\n" +
 	"AtomicSend\x12\x1b\n" +
 	"\tfrom_kind\x18\x01 \x01(\tR\bfromKind\x12\x19\n" +
@@ -6188,7 +6198,8 @@ const file_log_proto_rawDesc = "" +
 	"\apatient\x18\n" +
 	" \x01(\bR\apatient\x12\x1c\n" +
 	"\tovertakes\x18\f \x01(\bR\tovertakes\x12\x19\n" +
-	"\bin_order\x18\r \x01(\bR\ainOrder\"7\n" +
+	"\bin_order\x18\r \x01(\bR\ainOrder\x12\x17\n" +
+	"\await_ms\x18\x0e \x01(\rR\x06waitMs\"7\n" +
 	"\aErasure\x12,\n" +
 	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\x91\x01\n" +
 	"\n" +

@@ -564,7 +564,7 @@ func (x *ReadUnlock) GetLock() uint64 {
 // CODE_OVERLOADED if the wait would be too long, or CODE_CONFLICT if the node must ask again. Nothing is stored.
 type EnterGate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// KIND.METHOD of the transaction's first command.
+	// KIND.METHOD of the transaction's first command, or "@" and the tag of a crowded receiver.
 	Gate string `protobuf:"bytes,1,opt,name=gate,proto3" json:"gate,omitempty"`
 	// A random number that identifies the transaction.
 	Id uint64 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`
@@ -685,7 +685,7 @@ type LeaveGate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Gate  string                 `protobuf:"bytes,1,opt,name=gate,proto3" json:"gate,omitempty"`
 	Id    uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`
-	// The conflicts that it has lost since then.
+	// The conflicts that it has lost since then, and its long waits for the gate's receiver.
 	Conflicts     uint32 `protobuf:"varint,3,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2850,7 +2850,10 @@ type Reply struct {
 	// With Cause.lock: identifies the read lock.
 	Lock uint64 `protobuf:"fixed64,160,opt,name=lock,proto3" json:"lock,omitempty"`
 	// In the answer to an atomic send: Turn.reply_origin of the payload.
-	Origin        uint32 `protobuf:"fixed32,161,opt,name=origin,proto3" json:"origin,omitempty"`
+	Origin uint32 `protobuf:"fixed32,161,opt,name=origin,proto3" json:"origin,omitempty"`
+	// In the answer to an atomic send: the tags of the actors for which it or a later send has waited long. It affects only
+	// speed, and is not stored. Releases before 0.8 ignore it.
+	Crowded       []uint32 `protobuf:"fixed32,162,rep,packed,name=crowded,proto3" json:"crowded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3058,6 +3061,13 @@ func (x *Reply) GetOrigin() uint32 {
 		return x.Origin
 	}
 	return 0
+}
+
+func (x *Reply) GetCrowded() []uint32 {
+	if x != nil {
+		return x.Crowded
+	}
+	return nil
 }
 
 // CallBatch carries calls on client connections.
@@ -6477,7 +6487,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xeb\x05\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\x86\x06\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -6505,7 +6515,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\x12\x13\n" +
 	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\x12\x13\n" +
 	"\x04lock\x18\xa0\x01 \x01(\x06R\x04lock\x12\x17\n" +
-	"\x06origin\x18\xa1\x01 \x01(\aR\x06origin\"3\n" +
+	"\x06origin\x18\xa1\x01 \x01(\aR\x06origin\x12\x19\n" +
+	"\acrowded\x18\xa2\x01 \x03(\aR\acrowded\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +

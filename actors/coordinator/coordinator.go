@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
@@ -251,6 +252,9 @@ func (c *coordinator) send(r *call.Request, node string) {
 	if r.Trail.Attempt > 1 || c.probe == r.Trail.Number {
 		dropWait(r)
 	}
+	if r.Trail.Unsure {
+		dropWaitLimit(r)
+	}
 	c.observe(Event{Kind: Routed, Request: r.Call.GetId(), Node: node, Attempt: int(r.Trail.Attempt)})
 	if node != c.cfg.Self {
 		if r.Call.GetTrace() != nil { // the attributes need memory, also when nothing is traced
@@ -285,6 +289,14 @@ func (c *coordinator) send(r *call.Request, node string) {
 	endSpan(r, nil)
 	c.inFlight.addLocal(r)
 	c.ctx.Send(c.replica, r)
+}
+
+// dropWaitLimit lets an atomic send wait for any time, once an earlier attempt may have passed its transaction on.
+func dropWaitLimit(r *call.Request) {
+	if r.Call.GetCause().GetAtomic().GetWaitMs() > 0 {
+		r.Call.Cause = proto.CloneOf(r.Call.GetCause()) // the earlier attempt shares the old one
+		r.Call.GetCause().GetAtomic().WaitMs = 0
+	}
 }
 
 // findReplica follows the partition into another group.

@@ -154,7 +154,27 @@ func (c *coordinator) resendOverdue() {
 	for _, r := range lost {
 		fault.Reached(c.cfg.Faults, "a coordinator resent a request whose answer was overdue")
 		r.Trail.Unanswered++
-		c.endAttempt(r, c.sendToMaster)
+		overdue, attempt := r.Trail.Overdue, uint16(1)<<r.Trail.Attempt
+		onlyOverdue := (overdue != 0 || !r.Trail.Unsure) && attempt != 0
+		c.endAttempt(r, func(r *call.Request) {
+			if onlyOverdue {
+				r.Trail.Overdue = overdue | attempt
+			}
+			c.sendToMaster(r)
+		})
+	}
+}
+
+// overdueRefused notes that an earlier attempt did not run. A request may wait in an actor's queue for longer than replyTimeout,
+// and its refusal would otherwise end as an unknown outcome.
+func (c *coordinator) overdueRefused(r *call.Request, attempt uint16) {
+	if r.Trail.Overdue == 0 {
+		return
+	}
+	r.Trail.Overdue &^= 1 << attempt
+	if r.Trail.Overdue == 0 {
+		fault.Reached(c.cfg.Faults, "all overdue attempts of a request were refused")
+		r.Trail.Unsure = false
 	}
 }
 

@@ -46,6 +46,9 @@ func (c *coordinator) onReply(reply *messages.Reply) {
 	}
 	if !current {
 		fault.Reached(c.cfg.Faults, "an earlier attempt was refused after a later one was sent")
+		if reply.GetCode() == messages.Code_CODE_OVERLOADED {
+			c.overdueRefused(r, attempt)
+		}
 		return // another attempt is in flight
 	}
 	c.untrack(r)
@@ -161,6 +164,7 @@ func (c *coordinator) markUncertain(r *call.Request) {
 		return
 	}
 	r.Trail.Unsure = !fault.Planted(c.cfg.Faults, "refused-though-sent")
+	r.Trail.Overdue = 0
 	if r.Trail.Own && fault.Planted(c.cfg.Faults, "retry-renumbered") {
 		c.session.number(r)
 	}

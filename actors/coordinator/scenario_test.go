@@ -112,6 +112,7 @@ func (s *scenario) call(t *testing.T, d *datadriven.TestData) {
 	c.Relay = d.HasArg("relay")
 	if d.HasArg("atomic") {
 		c.Cause = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}}
+		d.MaybeScanArgs(t, "wait", &c.GetCause().GetAtomic().WaitMs)
 	}
 	d.MaybeScanArgs(t, "lag", &c.MaxLagMs)
 	c.Question = question(t, d)

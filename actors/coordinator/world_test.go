@@ -60,6 +60,9 @@ func (l *link) SendUserMessage(_ *actor.PID, message any) {
 	if w := c.GetQuestion().GetWatch(); w != nil {
 		l.w.logf("waits up to %d ms for events", w.GetWaitMs())
 	}
+	if ms := c.GetCause().GetAtomic().GetWaitMs(); ms > 0 {
+		l.w.logf("waits up to %d ms for its actor", ms)
+	}
 	if c.GetRelay() {
 		l.w.logf("%s has to relay it", l.node)
 	}

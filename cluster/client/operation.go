@@ -17,6 +17,9 @@ const (
 	attemptTimeout = 5 * time.Second
 	// attemptTimeoutMax is that limit for an old call; see attemptLimit.
 	attemptTimeoutMax = 20 * time.Second
+	// attemptTimeoutQueued is that limit after a refusal for overload. A node refuses what can't end within the attempt, so the
+	// call could otherwise never pass a long queue, however much time its caller has.
+	attemptTimeoutQueued = 5 * time.Minute
 	// attemptGrace is how much longer than the node the client waits for an attempt.
 	attemptGrace = time.Second
 	// renewalsMax limits the sessions that one call may open. Each session is new to the
@@ -131,6 +134,9 @@ func (c *Client) dispatch(op *operation) {
 func (op *operation) attemptLimit() time.Duration {
 	if op.attempts == 0 {
 		return attemptTimeout
+	}
+	if op.refusal.Load().GetCode() == messages.Code_CODE_OVERLOADED {
+		return attemptTimeoutQueued
 	}
 	return min(attemptTimeout+time.Since(op.created).Truncate(attemptTimeout), attemptTimeoutMax)
 }

@@ -67,6 +67,8 @@ type Trail struct {
 	Unanswered uint8
 	// Unsure: the outcome of an earlier attempt is unknown.
 	Unsure bool
+	// Overdue has a bit for each such attempt, as long as their refusals can still show that none has run.
+	Overdue uint16
 	// ReplicasTried counts the replicas that were asked instead of the master. AtReplica is set
 	// while the current attempt is at one of them.
 	ReplicasTried uint8

@@ -40,6 +40,8 @@ type Request struct {
 	Failure *messages.Rejection
 	// Earlier is nil until the handler has waited for answers.
 	Earlier *call.EarlierRuns
+	// Limit ends the batch before the turn if that is late. The sender refuses it then.
+	Limit WaitLimit
 }
 
 // Query reports whether the request is a query that needs no log entry. A query that an actor sent needs an
@@ -85,7 +87,7 @@ type Turn struct {
 	// Trace is the request's trace, for the handler's logger. It is also set if the trace is not recorded.
 	Trace *messages.TraceContext
 	// Ran is false for the turns after a turn that panicked, for the turns that Batch.Yield left, and from a turn
-	// that has yielded on.
+	// that has yielded or is late on.
 	Ran     bool
 	Effects actors.Effects
 	Err     error

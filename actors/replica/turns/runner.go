@@ -71,6 +71,10 @@ func (r *Runner) Run(b *Batch) {
 		if (i > 0 && b.yield.Load()) || (t.Fired != nil && slices.Contains(changed, t.Fired.GetName())) {
 			return
 		}
+		if r.Costs.Late(t.Limit, t.Method, began, 0) { // it has waited for a worker, or for the earlier turns
+			b.CacheBytes = r.live.CacheBytes()
+			return
+		}
 		b.current.Store(int32(i))
 		if t.Delivery != nil && failed[t.From()] {
 			t.Ran = true

@@ -123,9 +123,9 @@ var table = [Count]rule{
 		overtakenBy: turns,
 	},
 	Deadline: {
-		reason:      "is refused because the queued transactions would outlast its deadline",
-		releasedBy:  "their decisions",
-		appliesTo:   calls,
+		reason:      "is refused because the work ahead of it would outlast its caller's deadline",
+		releasedBy:  "the end of that work",
+		appliesTo:   Query | Ask | Command | AtomicSend,
 		overtakenBy: turns,
 	},
 	Busy: {

@@ -49,6 +49,8 @@ type activation struct {
 	pt *apply.Partition
 	// warm is set while the actor is activated, and continues from its own state.
 	warm bool
+	// slow is set if the actor's last handler took a tick or longer.
+	slow bool
 	// behindTasks is set while the activation is in runner.behindTasks.
 	behindTasks bool
 	// damaged is set if the actor was activated without its state, so that a turn can replace or delete the state.

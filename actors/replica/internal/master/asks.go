@@ -221,6 +221,7 @@ func (as *asks) resume(w *askWait) {
 			delete(as.sequences, s)
 		}
 	}
+	rn.limitWait(t) // the handler may have a use for the error of a query that has timed out
 	contended := as.contended[a.ID] == w
 	if contended {
 		delete(as.contended, a.ID)

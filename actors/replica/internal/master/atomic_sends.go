@@ -57,6 +57,7 @@ func (ts *transactions) deliver(p *preparedTurn) {
 	cause := c.GetCause().GetAtomic()
 	cause.After = &messages.LogPosition{Partition: p.act.pt.Number, Index: ts.state.Applied}
 	cause.Patient = !p.hurried && ts.env.Writes(feature.PatientSends)
+	cause.WaitMs = p.nextWaitMs(ts.env)
 	p.sentPatient = p.sentPatient || cause.GetPatient()
 	p.retryAt = 0
 	ended := &atomicAttempt{transactions: ts, prepared: p}

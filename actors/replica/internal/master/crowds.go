@@ -163,7 +163,7 @@ func (v *visit) Deliver() {
 	}
 	// After any other error, the turn runs without its gate, which affects only speed.
 	if _, limited := turns[0].waitLeft(cs.env); limited && code == messages.Code_CODE_OVERLOADED {
-		cs.runner.refuseCrowded(turns[0])
+		cs.runner.refuseCall(turns[0])
 	} else if turns[0].Delivery != nil {
 		a.requeue(turns) // later sends may have arrived
 	} else {

@@ -1,18 +1,23 @@
 package master
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// An actor runs its transactions one at a time, so a queue far below Limits.QueuedRequests can outlast its callers. The
+// An actor runs its turns one at a time, so a queue far below Limits.QueuedRequests can outlast its callers. The
 // actor would then work only for callers that have given up. So the master refuses what can't end in time.
+//
+// An atomic send waits with locks, so its first attempt carries a limit too, which passes along the chain. The receiver logs the
+// refusal as the send's answer, like a conflict. Nothing else times out: a send whose handler has run waits for its decision.
+// A repeated attempt has no limit. 'ringmaster recover' may have lost the receiver's prepared turn although later actors have
+// committed, and only another run learns their decision.
 
 // meanTime is a moving average.
 type meanTime struct {
@@ -27,6 +32,8 @@ const (
 	lockTimeMax = 250 * time.Millisecond
 	// shortQueue is the number of turns up to which a queue takes any command.
 	shortQueue = 4
+	// lateCode marks the ABORT_BUSY of an atomic send that has waited too long.
+	lateCode = "late"
 )
 
 // add takes a sample. The mean starts with a sample of zero, because the first real one is often slow.
@@ -35,23 +42,14 @@ func (m *meanTime) add(d time.Duration) {
 	m.mean += (d - m.mean) / time.Duration(m.samples+1)
 }
 
-// deadlineOf returns the deadline of a request that arrives now, in steady time. It returns 0 for a request without a
-// deadline, and for work that the cluster would only repeat.
-func deadlineOf(env *shared.Env, req *call.Request) int64 {
-	timeout := time.Duration(req.Call.GetTimeoutMs()) * time.Millisecond
-	switch {
-	case req.Call.GetCause() != nil:
-		return 0
-	case req.Deadline == 0 && timeout > 0: // it has passed no coordinator of this node
-		// Only its handler shows whether a call starts a transaction, and by then the time of its arrival is lost.
-		return env.Cfg.Steady() + int64(timeout)
-	}
-	return req.Deadline
+// timeLeft returns how much longer the caller waits, if it has a deadline.
+func (t *turn) timeLeft(env *shared.Env) time.Duration {
+	return time.Duration(t.deadline - env.Cfg.Steady())
 }
 
 // waitLeft returns how much longer a request may wait, so that it still ends in time. It returns false without a deadline.
 func (t *turn) waitLeft(env *shared.Env) (time.Duration, bool) {
-	return time.Duration(t.deadline-env.Cfg.Steady()) / 4 * 3, t.deadline != 0
+	return t.timeLeft(env) / 4 * 3, t.deadline != 0
 }
 
 // refuseLate refuses a command that would reach its deadline behind the actor's transactions.
@@ -70,36 +68,89 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 		}
 	}
 	if left < 0 {
-		rn.refuseCrowded(t)
+		rn.refuseCall(t)
 	}
 	return left < 0
 }
 
-// refuseOverdue refuses the queued transactions of a locked actor that have waited longer than refuseLate expected.
+// limitWait sets the limit of a turn that joins the queue of its actor.
+func (rn *runner) limitWait(t *turn) {
+	if (t.deadline == 0 && t.Atomic == nil) || !t.subjectTo(guard.Deadline) || actors.ReservedKind(t.req.Call.GetKind()) {
+		return
+	}
+	now, tick := rn.env.Cfg.Steady(), rn.env.Cfg.Limits.Tick
+	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
+	if ms := t.Atomic.GetWaitMs(); ms > 0 {
+		t.Limit = turns.WaitLimit{Grace: now + int64(tick), EndBy: now + int64(ms)*int64(time.Millisecond)}
+	}
+}
+
+// nextWaitMs returns messages.AtomicSend.wait_ms for the next attempt of the turn's send.
+func (p *preparedTurn) nextWaitMs(env *shared.Env) uint32 {
+	endBy := p.turn.Limit.EndBy
+	if endBy == 0 || p.loaded || p.unsure {
+		return 0
+	}
+	return uint32(max(time.Duration(endBy-env.Cfg.Steady()).Milliseconds(), 1))
+}
+
+// limitNow returns the limit that the master can enforce now. The refusal of an atomic send may need the log.
+func (rn *runner) limitNow(t *turn) turns.WaitLimit {
+	if t.Atomic != nil && !rn.mode.Allows(shared.ActivityRecord) {
+		return turns.WaitLimit{}
+	}
+	return t.Limit
+}
+
+// isLate reports whether a queued turn can no longer end in time.
+func (rn *runner) isLate(a *activation, t *turn, now int64) bool {
+	var locked time.Duration
+	if a.likelyPrepares(t) {
+		locked = a.lockTime.mean
+	}
+	return rn.host.Turns.Costs.Late(rn.limitNow(t), t.Method, now, locked)
+}
+
+// dropLate is refuseOverdue before a batch. It spares a long queue the full search.
+func (rn *runner) dropLate(a *activation) {
+	now := rn.env.Cfg.Steady()
+	if slices.ContainsFunc(a.queue[:min(len(a.queue), batchTurnsMax)], func(t *turn) bool { return rn.isLate(a, t, now) }) {
+		rn.refuseOverdue(a)
+	}
+}
+
+// refuseOverdue refuses the queued turns that are late. Each tick does that for the busy and locked actors, so that the
+// callers get the refusal before their deadlines.
 func (rn *runner) refuseOverdue(a *activation) {
+	if len(a.queue) == 0 {
+		return
+	}
+	now := rn.env.Cfg.Steady()
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !a.likelyPrepares(t) || !t.subjectTo(guard.Deadline) {
+		if !rn.isLate(a, t, now) {
 			return false
 		}
-		left, limited := t.waitLeft(rn.env)
-		overdue := limited && left < a.lockTime.mean
-		if overdue {
-			rn.refuseCrowded(t)
+		if t.Atomic == nil {
+			rn.env.Reached("a late call was refused")
+			rn.refuseCall(t)
+			return true
 		}
-		return overdue
+		rn.env.Reached("a late atomic send was refused")
+		rn.contention.endWait(a.ID, t)
+		// The caller may not be allowed to know the actor's key.
+		why := abortOf(messages.Abort_ABORT_BUSY, "an actor of the kind "+a.ID.Kind+" has more work than can end in time; retry later")
+		why.Code = lateCode
+		rn.refuseSend(a, t, why)
+		return true
 	})
 }
 
-// refuseCrowded refuses a command whose transaction can't start in time.
-func (rn *runner) refuseCrowded(t *turn) {
-	rn.contention.endWait(t.actor(), t)
-	rn.env.Transactions.Overloaded.Add(1)
-	// The queue is as long as the caller's deadline. Quick retries would only take processor time from it.
-	left, _ := t.waitLeft(rn.env)
-	pause := min(max(left.Milliseconds()/2, shared.QueueRetryMs), 2*shared.SlowRetryMs)
-	rn.ledger.abandon(t, &messages.Reply{
-		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: uint32(pause),
-		Message: fmt.Sprintf("%s of %s did not run: more transactions wait for the same actors than can end before its deadline; "+
-			"retry later, or see 'ringmaster status'", t.Name(), t.actor()),
-	})
+// refuseCall refuses a call that can't end in time.
+func (rn *runner) refuseCall(t *turn) {
+	id := t.actor()
+	rn.contention.endWait(id, t)
+	if a := rn.active.pool.Get(id); t.began != 0 || (a != nil && a.likelyPrepares(t)) {
+		rn.env.Transactions.Overloaded.Add(1)
+	}
+	rn.ledger.abandon(t, turns.LateReply(t.Name(), id, t.timeLeft(rn.env)))
 }

@@ -38,7 +38,7 @@ func TestOnlyCallsOfClientsHaveDeadlines(t *testing.T) {
 		{Call: &messages.Call{TimeoutMs: 1}, Deadline: 7}:                     7,
 		{Call: sentByCounter("s", &messages.Call{TimeoutMs: 1}), Deadline: 7}: 0,
 	} {
-		wantExactly(t, fmt.Sprint(req.Call, req.Deadline), deadlineOf(f.env, req), want)
+		wantExactly(t, fmt.Sprint(req.Call, req.Deadline), f.env.DeadlineOf(req), want)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestQueueRefusesTransactionsThatWouldBeLate(t *testing.T) {
 	}{
 		"short queue":           {shortQueue, 0, "Move", 1, 0, "waits"},
 		"just in time":          {5, 0, "Move", 2000, 0, "waits"},
-		"just too late":         {5, 0, "Move", 1999, 749, "OVERLOADED"},
+		"just too late":         {5, 0, "Move", 1999, 1000, "OVERLOADED"},
 		"behind quick commands": {5, 20, "Move", 2000, 0, "waits"},
 		"no deadline":           {5, 0, "Move", 0, 0, "waits"},
 		"no transaction":        {5, 0, "Add", 1, 0, "waits"},

@@ -42,7 +42,7 @@ func (m *Master) queueEarly(req *call.Request) bool {
 	}
 	m.noteBlocked()
 	if req.Deadline == 0 {
-		req.Deadline = deadlineOf(m.env, req) // the wait counts toward the timeout
+		req.Deadline = m.env.DeadlineOf(req) // the wait counts toward the timeout
 	}
 	m.ledger.addLarge(bytes)
 	m.early.queue = append(m.early.queue, req)

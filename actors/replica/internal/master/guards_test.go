@@ -36,7 +36,7 @@ var guardCells = [guard.Count]struct {
 	guard.TopicPace:        {". ... ..... . ...+. .... .", ". +++ +++++ + +++++ ++++ +", guardCell.topicPace},
 	guard.UndeliveredSends: {". ... +.... . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.undeliveredSends},
 	guard.Quarantine:       {". ... +.+.. . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.quarantine},
-	guard.Deadline:         {". ... +++++ . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.deadline},
+	guard.Deadline:         {". +.+ +.... + ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.deadline},
 	guard.Busy:             {". +++ +++++ + +++++ ++++ +", ". +++ ..... . ..... .... .", guardCell.busy},
 	guard.Transaction:      {". +++ +++++ + +++++ ++++ +", ". +++ ..... + ..... .... .", guardCell.transaction},
 	guard.AskOrder:         {". ... ..... . +++++ ++++ .", ". +++ +++++ + .+... .+.. +", guardCell.askOrder},
@@ -261,9 +261,9 @@ func (c guardCell) quarantine() bool {
 }
 
 func (c guardCell) deadline() bool {
-	c.act.prepares = c.turn.Method
-	c.act.lockTime.mean = time.Second
 	c.turn.deadline = c.env.Cfg.Steady() + 1
+	c.runner.limitWait(c.turn)
+	c.now += int64(time.Second)
 	return c.removes(c.runner.refuseOverdue)
 }
 

@@ -61,7 +61,7 @@ type turn struct {
 	canonical uint64
 	// waitsSince is the steady time at which the turn began to wait for a lock, or 0.
 	waitsSince int64
-	// deadline is the result of deadlineOf.
+	// deadline is the result of shared.Env.DeadlineOf.
 	deadline int64
 	// arrived is the partition's time at which the turn reached an actor that can expire; 0 unless it postpones the expiry.
 	arrived  int64
@@ -144,7 +144,7 @@ func (l *ledger) counterOf(req *call.Request) *int {
 func (l *ledger) newTurn(req *call.Request) *turn {
 	atomic := req.Call.GetCause().GetAtomic()
 	return &turn{
-		req: req, pt: l.partOf(req).Partition, deadline: deadlineOf(l.env, req),
+		req: req, pt: l.partOf(req).Partition, deadline: l.env.DeadlineOf(req),
 		transactionPart: transactionPart{patient: atomic.GetPatient(), inOrder: atomic.GetInOrder()},
 		Request: turns.Request{
 			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: atomic,
@@ -199,11 +199,15 @@ func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 	if t.read != nil {
 		t.read.answered = true
 	}
-	for _, again := range t.again {
-		l.answer(again, cloneReply(reply))
+	// The oldest attempt goes first, because a coordinator believes the refusal of a repetition only after that of the original.
+	again, repeated := t.again, reply
+	if len(again) > 0 {
+		t.again, repeated = nil, cloneReply(reply) // the receiver of an answer owns it
 	}
-	t.again = nil
 	l.answer(t.req, reply)
+	for _, req := range again {
+		l.answer(req, cloneReply(repeated))
+	}
 }
 
 func cloneReply(r *messages.Reply) *messages.Reply {

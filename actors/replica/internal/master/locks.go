@@ -95,14 +95,18 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 		return true
 	}
 	rn.contention.addConflict(a.ID, t)
-	why := abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked")
+	rn.refuseSend(a, t, abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked"))
+	return false
+}
+
+// refuseSend ends an atomic send whose handler has not run.
+func (rn *runner) refuseSend(a *activation, t *turn, why *messages.Rejection) {
 	// Nothing repeats a local send. Any other needs its refusal in the log, or a duplicate could still run.
 	if t.sender != nil {
 		rn.ledger.answer(t.req, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
 	} else {
 		rn.recorder.recordEnd(a.ID, t, why)
 	}
-	return false
 }
 
 // sendMayWait applies the rules of age to an atomic send.

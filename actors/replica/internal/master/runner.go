@@ -85,6 +85,7 @@ func (run *turnRun) Deliver() {
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
 	rn.noteArrival(a, t)
+	rn.limitWait(t)
 	// Each of the three has disposed of the turn: it has joined the running batch, or has its answer.
 	if rn.replacesRecalled(a, t) || rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
@@ -117,6 +118,7 @@ func (rn *runner) start(a *activation) {
 	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
 		return // whatever ends the batch or the transaction calls start again
 	}
+	rn.dropLate(a)
 	if len(rn.asks.sequences)+len(rn.asks.contended) > 0 {
 		rn.asks.divert(a)
 	}
@@ -157,6 +159,7 @@ func (rn *runner) start(a *activation) {
 		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
 		run.Turns[i].HasTasks = a.version == 0 && a.watchNeedsTasks(t) && rn.tasks.Has(a.pt, a.ID)
 		run.Turns[i].Trace = t.req.Call.GetTrace()
+		run.Turns[i].Limit = rn.limitNow(t)
 		rn.contention.endWait(a.ID, t)
 		rn.plantedCallerOfBatch(run, i)
 	}
@@ -169,6 +172,9 @@ func (rn *runner) start(a *activation) {
 // lock the actor, because no later turn would run.
 func (a *activation) takeBatch() (batch []*turn) {
 	n := min(len(a.queue), batchTurnsMax)
+	if a.slow {
+		n = min(n, 1) // the others could not be refused in time while they are in the batch
+	}
 	if len(a.readLocks) > 0 {
 		n = min(n, a.frontQueries())
 	} else if i := slices.IndexFunc(a.queue[:n], a.mayLock); i >= 0 {
@@ -314,7 +320,7 @@ func (rn *runner) finished(run *turnRun) {
 		rn.active.release(a)
 	}
 	rn.plantedTurnsReordered(run)
-	yielded := !run.Turns[0].Ran // so it has more to prepare, for any time
+	yielded := !run.Turns[0].Ran // so it is late, or has more to prepare, for any time
 	var unrun, failed []*turn
 	refused := false // the later turns have seen discarded effects
 	for i := run.taken; i < len(run.requests); i++ {
@@ -367,7 +373,7 @@ func (rn *runner) finished(run *turnRun) {
 // takeResult takes the result of a turn whose handler returned.
 func (rn *runner) takeResult(run *turnRun, i int) {
 	t, done := run.requests[i], &run.Turns[i]
-	t.slow = run.OnWorker
+	t.slow, run.act.slow = run.OnWorker, done.Took >= rn.env.Cfg.Limits.Tick
 	if done.Err != nil && rn.runsAgain(run, i) {
 		return
 	}

@@ -20,6 +20,7 @@ func (rn *runner) checkSlowActors() {
 	rn.longQueues = slices.DeleteFunc(rn.longQueues, func(a *activation) bool { return !a.hasLongQueue() })
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
+		rn.refuseOverdue(a)
 		if run.waitsUntil != 0 {
 			rn.checkWaitingBatch(run)
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -26,7 +27,7 @@ import (
 //  4. Its answer is the decision. Record the prepared effects or the rejection, with this turn's own answer.
 //
 // So a decision travels back along the chain, and the caller's reply follows the last entry. A new master finds the
-// prepared turns in its rows and repeats step 3; the receiver's session has the answer. Nothing times out.
+// prepared turns in its rows and repeats step 3; the receiver's session has the answer. No prepared turn times out.
 //
 // A prepared turn may be discarded only if the next send can never run. An error does not show that, because a
 // duplicate may still be on its way. So the receiver logs each refusal as the send's answer, with a
@@ -302,6 +303,9 @@ func (ts *transactions) abort(p *preparedTurn) {
 		return
 	}
 	reply := abortReply(t, why)
+	if why.GetCode() == lateCode {
+		reply.RetryAfterMs = turns.LatePause(t.timeLeft(ts.env))
+	}
 	if reply.GetCode() == messages.Code_CODE_OVERLOADED {
 		ts.env.Transactions.Overloaded.Add(1)
 	} else {

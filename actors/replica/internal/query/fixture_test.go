@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,7 +36,7 @@ func newFixture(t *testing.T, limits shared.Limits) *fixture {
 	env.Term, env.Woken = 2, true
 	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{Index: 10, Term: 1})
-	f.Reader = New(env, state, noMaster{}, nil)
+	f.Reader = New(env, state, noMaster{}, &turns.Config{})
 	return f
 }
 

@@ -152,17 +152,23 @@ func (rs *staleReaders) start(a *staleReader) {
 			rs.stale.notMaster(rd)
 		}
 	}
+	now := rs.env.Cfg.Steady()
 	a.queue = slices.DeleteFunc(a.queue, func(rd *staleRead) bool {
-		if rs.stale.freshFor(rd) {
+		switch {
+		case rs.turns.Costs.Late(rd.limit, rd.method, now, 0):
+			rs.env.Reached("a reader refused a late query")
+			rs.stale.answer(rd, turns.LateReply(rd.method.Name, a.ID, time.Duration(rd.until-now)), 0, 0)
+		case rs.stale.freshFor(rd):
 			return false
+		default:
+			rs.stale.waiting = append(rs.stale.waiting, rd)
+			rs.env.Wake()
 		}
 		rs.queued--
-		rs.stale.waiting = append(rs.stale.waiting, rd)
-		rs.env.Wake()
 		return true
 	})
 	if len(a.queue) == 0 {
-		rs.pool.Idle(a, rs.env.Cfg.Steady())
+		rs.pool.Idle(a, now)
 		return
 	}
 	run := &Batch{reader: a, reads: a.queue, index: rs.state.Applied, fresh: rs.stale.age.fresh}
@@ -173,6 +179,7 @@ func (rs *staleReaders) start(a *staleReader) {
 	for i, rd := range run.reads {
 		c := rd.req.Call
 		run.Turns[i].Request = turns.Request{Method: rd.method, Payload: c.GetPayload(), Caller: c.GetCaller(), Claims: c.GetClaims()}
+		run.Turns[i].Limit = rd.limit
 		run.Turns[i].Span = rd.req.Span
 		run.Turns[i].Trace = c.GetTrace()
 	}

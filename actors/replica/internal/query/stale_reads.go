@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,6 +31,8 @@ type staleRead struct {
 	since AgeTime
 	// until is its deadline, by the steady clock.
 	until int64
+	// limit ends its wait for a busy reader.
+	limit turns.WaitLimit
 	// slept is ageClock.slept as of since.
 	slept int64
 	// tries counts how often the query ran on a state that changed in the meantime.
@@ -154,6 +157,7 @@ func (r *Reader) takeStale(req *call.Request) bool {
 	}
 	// Shortly before the caller's own timeout, because this error is more specific.
 	rd.until = r.env.Cfg.Steady() + timeout - min(timeout/2, 2*int64(r.env.Cfg.Limits.Tick))
+	rd.limit = r.waitLimit(req)
 	s.waiting = append(s.waiting, rd)
 	r.env.Wake()
 	return true
@@ -213,6 +217,11 @@ func (r *Reader) Query(req *call.Request, method *actors.Method) {
 	now := s.age.now()
 	s.waiting = append(s.waiting, &staleRead{
 		req: req, method: method, since: now, slept: s.age.clock.slept, until: r.env.Cfg.Steady() + staleTimeout,
+		limit: r.waitLimit(req),
 	})
 	r.env.Wake()
+}
+
+func (r *Reader) waitLimit(req *call.Request) turns.WaitLimit {
+	return turns.WaitLimitOf(r.env.Cfg.Steady(), r.env.DeadlineOf(req), r.env.Cfg.Limits.Tick)
 }

@@ -1,0 +1,55 @@
+package turns
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// WaitLimit says how long a turn may wait for its handler, in steady time. Its zero value is no limit.
+type WaitLimit struct {
+	// Grace is the time up to which the turn runs in any case. So a free actor serves any caller, however short its timeout.
+	Grace int64
+	// EndBy is when the handler should have returned.
+	EndBy int64
+}
+
+// WaitLimitOf returns the limit of a call that begins to wait now. It leaves the last quarter of the caller's time for the
+// commit and the reply, or for the refusal. Coordinators know the time only to a tick, so that is the grace.
+func WaitLimitOf(now, deadline int64, tick time.Duration) WaitLimit {
+	if deadline == 0 {
+		return WaitLimit{}
+	}
+	return WaitLimit{Grace: min(now, deadline) + int64(tick), EndBy: deadline - max(deadline-now, 0)/4}
+}
+
+// Late reports whether a turn of a method would exceed its limit if it started now, and took some time beyond its handler's.
+func (c *Costs) Late(limit WaitLimit, m *actors.Method, now int64, beyond time.Duration) bool {
+	if limit.Grace == 0 || now <= limit.Grace {
+		return false
+	}
+	if c != nil && c.methods[m] != nil {
+		now += c.methods[m].mean.Load()
+	}
+	return now+int64(beyond) > limit.EndBy
+}
+
+// The pause before a retry is at least pauseMin and at most pauseMax. A caller with less than pauseAll left pauses for all of it.
+const pauseMin, pauseAll, pauseMax = 50 * time.Millisecond, time.Second, 2 * time.Second
+
+// LatePause returns the pause in milliseconds for a caller that has met a queue as long as its deadline. Quick retries would only
+// take processor time from that queue. And a retry at the last moment would turn the refusal into an unknown outcome.
+func LatePause(left time.Duration) uint32 {
+	return uint32(min(max(left/2, min(left, pauseAll), pauseMin), pauseMax).Milliseconds())
+}
+
+// LateReply refuses a call that can't end in the time that its caller has left.
+func LateReply(method string, id actors.ActorID, left time.Duration) *messages.Reply {
+	return &messages.Reply{
+		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: LatePause(left),
+		Message: fmt.Sprintf("%s of %s did not run: more work is waiting than can end before its deadline; "+
+			"retry later, or see 'ringmaster status'", method, id),
+	}
+}

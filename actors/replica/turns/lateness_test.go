@@ -1,0 +1,24 @@
+package turns
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+func TestSlowMethodIsLateEarlier(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	limit := WaitLimitOf(1000*ms, 2000*ms, 50*time.Millisecond)
+	for took, lateAfter := range map[int64]int64{0: 1750 * ms, 600 * ms: 1150 * ms, 5000 * ms: 1050 * ms} {
+		m, cost := &actors.Method{}, &Cost{}
+		cost.add(took)
+		costs := &Costs{methods: map[*actors.Method]*Cost{m: cost}}
+		if costs.Late(limit, m, lateAfter, 0) || !costs.Late(limit, m, lateAfter+1, 0) {
+			t.Errorf("a method that takes %v does not become late at %v", time.Duration(took), time.Duration(lateAfter))
+		}
+		if costs.Late(WaitLimitOf(1000*ms, 0, time.Millisecond), m, 1e18, 0) {
+			t.Error("a turn without a deadline is late")
+		}
+	}
+}
