@@ -112,7 +112,7 @@ func suites(seed uint64) []func() *Result {
 	runs = append(runs, func() *Result { return Run(moving(seed), nil) }, func() *Result { return Run(swarm(seed), nil) })
 	runs = append(runs, func() *Result { return Run(stageMissedSplit(false)(seed)) }, func() *Result { return Run(swarm(seed), fillDisks) })
 	runs = append(runs, func() *Result { return Run(stageTransactions(seed)) }, func() *Result { return Run(stageHalls(seed)) })
-	runs = append(runs, func() *Result { return Run(stageCircle(seed)) })
+	runs = append(runs, func() *Result { return Run(stageCircle(seed)) }, func() *Result { return Run(stageLateDeals(seed)) })
 	for _, tr := range trials() {
 		runs = append(runs, func() *Result { return Run(tr.config(seed), tr.body) })
 	}

@@ -159,7 +159,7 @@ var table = [Count]rule{
 		overtakenBy: turns,
 	},
 	Crowd: {
-		reason:      "waits at a gate because its method's transactions keep losing conflicts",
+		reason:      "waits at a gate because its method's transactions keep losing conflicts, or its receiver is crowded",
 		releasedBy:  "the gate's master",
 		appliesTo:   turns &^ AtomicSend, // its transaction has already begun
 		overtakenBy: turns &^ sends,

@@ -57,7 +57,7 @@ func (ts *transactions) deliver(p *preparedTurn) {
 	cause := c.GetCause().GetAtomic()
 	cause.After = &messages.LogPosition{Partition: p.act.pt.Number, Index: ts.state.Applied}
 	cause.Patient = !p.hurried && ts.env.Writes(feature.PatientSends)
-	cause.WaitMs = p.nextWaitMs(ts.env)
+	cause.WaitMs = ts.nextWaitMs(p)
 	p.sentPatient = p.sentPatient || cause.GetPatient()
 	p.retryAt = 0
 	ended := &atomicAttempt{transactions: ts, prepared: p}
@@ -84,6 +84,7 @@ func (a *atomicAttempt) Deliver() {
 	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
+		ts.runner.crowds.report(p.turn, reply.GetCrowded()...)
 		after := &messages.LogPosition{Partition: reply.GetPartition(), Index: reply.GetIndex()}
 		ts.decide(p, &decision{rejection: ts.withOrigin(p, reply.GetRejection()), after: after, answer: reply})
 	case messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_CONFLICT:

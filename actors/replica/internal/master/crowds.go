@@ -20,11 +20,13 @@ type crowds struct {
 	runner *runner
 	// visits has those that wait, and those that stopped since the last tick.
 	visits []*visit
+	// receivers has the tags of the crowded receivers; see crowded_receivers.go.
+	receivers map[uint32]crowdedReceiver
 }
 
 // crowd is the state of a crowded actor.
 type crowd struct {
-	// The turns of method pass its gate at the master of partition, up to the tick until.
+	// The turns of method pass its gate at the master of partition, up to the tick until. method may be nil.
 	method           *actors.Method
 	partition, until uint64
 	// waiting counts the actor's turns at gates. send is the one that handles a send, or nil.
@@ -41,6 +43,7 @@ type visit struct {
 	turns         []*turn
 	gate          string
 	partition, id uint64
+	receiver      uint32 // 0 at the gate of a method
 	inside        bool
 	conflicts     uint32
 	reply         *messages.Reply
@@ -58,8 +61,8 @@ const (
 // waits reports whether turns of the actor are at a gate. c may be nil.
 func (c *crowd) waits() bool { return c != nil && c.waiting > 0 }
 
-func (cs *crowds) prolong(c *crowd) {
-	c.until = cs.env.Tick + uint64(crowdedFor/cs.env.Cfg.Limits.Tick)
+func (cs *crowds) crowdedUntil() uint64 {
+	return cs.env.Tick + uint64(crowdedFor/cs.env.Cfg.Limits.Tick)
 }
 
 // lostConflict notes that the first turn of a transaction is about to run again.
@@ -72,6 +75,9 @@ func (cs *crowds) lostConflict(p *preparedTurn) {
 	if t.conflicts < crowdedAfter {
 		return
 	}
+	if t.receiver != 0 {
+		t.leaveGate() // its cycles pass through the gates of several receivers
+	}
 	if a.crowd == nil {
 		a.crowd = &crowd{}
 	}
@@ -80,7 +86,7 @@ func (cs *crowds) lostConflict(p *preparedTurn) {
 	if !t.logged {
 		a.crowd.partition = cs.env.Group.First() // a round trip takes longer than a local transaction
 	}
-	cs.prolong(a.crowd)
+	a.crowd.until = cs.crowdedUntil()
 }
 
 // divert moves the turns that must pass the gate out of the queue of a crowded actor that is about to run.
@@ -98,7 +104,8 @@ func (cs *crowds) divert(a *activation) {
 			return true
 		}
 		// A queued timer has no method yet, so only its conflicts show that it needs the gate.
-		needsGate := t.subjectTo(guard.Crowd) && t.visit == nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
+		ofMethod := c.method != nil && (t.Method == c.method || t.conflicts >= crowdedAfter)
+		needsGate := t.subjectTo(guard.Crowd) && t.visit == nil && (ofMethod || t.receiver != 0)
 		// A send stays behind one that stays. If that one had to run again, it would join the visit behind its successor.
 		if !needsGate || (isSend && sendStays) {
 			sendStays = sendStays || isSend
@@ -111,7 +118,12 @@ func (cs *crowds) divert(a *activation) {
 
 func (cs *crowds) sendToGate(a *activation, t *turn) {
 	c := a.crowd
-	t.visit = &visit{crowds: cs, act: a, turns: []*turn{t}, gate: c.method.String(), partition: c.partition, id: cs.env.Cfg.Rand.Uint64()}
+	t.visit = &visit{crowds: cs, act: a, turns: []*turn{t}, receiver: t.receiver, id: cs.env.Cfg.Rand.Uint64()}
+	if t.receiver != 0 {
+		t.visit.gate, t.visit.partition = gateOfReceiver(t.receiver), cs.env.Group.First()
+	} else {
+		t.visit.gate, t.visit.partition = c.method.String(), c.partition
+	}
 	cs.visits = append(cs.visits, t.visit)
 	c.waiting++
 	if t.Delivery != nil {
@@ -127,8 +139,9 @@ func (cs *crowds) sendToGate(a *activation, t *turn) {
 func (v *visit) ask() {
 	env, t := v.crowds.env, v.turns[0]
 	ask := &messages.EnterGate{Gate: v.gate, Id: v.id, Began: t.began}
-	if left, limited := t.waitLeft(env); limited {
-		ask.WaitMs = uint32(max(left.Milliseconds(), 1)) // 0 means no limit
+	if t.deadline != 0 {
+		// Under lasting overload, each transaction waits about this long. It needs the rest of its time for its sends and commits.
+		ask.WaitMs = uint32(max(t.timeLeft(env).Milliseconds()/2, 1)) // 0 means no limit
 	}
 	env.Cfg.Submit(&messages.Call{
 		Question:  &messages.Question{Question: &messages.Question_EnterGate{EnterGate: ask}},
@@ -159,10 +172,10 @@ func (v *visit) Deliver() {
 		a.crowd.send = nil
 	}
 	if entered := (&messages.GateEntered{}); proto.Unmarshal(v.reply.GetPayload(), entered) == nil && entered.GetWaited() {
-		cs.prolong(a.crowd)
+		v.prolong()
 	}
 	// After any other error, the turn runs without its gate, which affects only speed.
-	if _, limited := turns[0].waitLeft(cs.env); limited && code == messages.Code_CODE_OVERLOADED {
+	if turns[0].deadline != 0 && code == messages.Code_CODE_OVERLOADED {
 		cs.runner.refuseCall(turns[0])
 	} else if turns[0].Delivery != nil {
 		a.requeue(turns) // later sends may have arrived
@@ -170,6 +183,15 @@ func (v *visit) Deliver() {
 		a.queue = append(a.queue, turns...)
 	}
 	cs.runner.startOrIdle(a)
+}
+
+// prolong keeps the gate in use.
+func (v *visit) prolong() {
+	if v.receiver != 0 {
+		v.crowds.prolongReceiver(v.receiver)
+	} else {
+		v.act.crowd.until = v.crowds.crowdedUntil()
+	}
 }
 
 // leave frees the place of a turn that has ended. v may be nil.
@@ -186,6 +208,7 @@ func (v *visit) leave() {
 
 func (cs *crowds) ticked() {
 	cs.visits = slices.DeleteFunc(cs.visits, func(v *visit) bool { return v.turns == nil })
+	cs.forgetReceivers()
 }
 
 // waitingRequests counts the requests at gates.

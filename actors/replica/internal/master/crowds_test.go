@@ -81,7 +81,7 @@ func TestGateRefusesOnlyCallsWithADeadline(t *testing.T) {
 		code              messages.Code
 		want              string
 	}{
-		{400, 300, messages.Code_CODE_OVERLOADED, "OVERLOADED"},
+		{400, 200, messages.Code_CODE_OVERLOADED, "OVERLOADED"},
 		{1, 1, messages.Code_CODE_UNAVAILABLE, "2"},
 		{0, 0, messages.Code_CODE_OVERLOADED, "2"},
 	} {

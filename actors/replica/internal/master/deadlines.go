@@ -80,18 +80,21 @@ func (rn *runner) limitWait(t *turn) {
 	}
 	now, tick := rn.env.Cfg.Steady(), rn.env.Cfg.Limits.Tick
 	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
+	if t.Atomic != nil {
+		t.queuedAt = now
+	}
 	if ms := t.Atomic.GetWaitMs(); ms > 0 {
 		t.Limit = turns.WaitLimit{Grace: now + int64(tick), EndBy: now + int64(ms)*int64(time.Millisecond)}
 	}
 }
 
-// nextWaitMs returns messages.AtomicSend.wait_ms for the next attempt of the turn's send.
-func (p *preparedTurn) nextWaitMs(env *shared.Env) uint32 {
-	endBy := p.turn.Limit.EndBy
+// nextWaitMs returns messages.AtomicSend.wait_ms for the next attempt of a turn's send.
+func (ts *transactions) nextWaitMs(p *preparedTurn) uint32 {
+	endBy, _ := p.sendsEndBy(ts.runner.crowds)
 	if endBy == 0 || p.loaded || p.unsure {
 		return 0
 	}
-	return uint32(max(time.Duration(endBy-env.Cfg.Steady()).Milliseconds(), 1))
+	return uint32(max(time.Duration(endBy-ts.env.Cfg.Steady()).Milliseconds(), 1))
 }
 
 // limitNow returns the limit that the master can enforce now. The refusal of an atomic send may need the log.
@@ -137,6 +140,7 @@ func (rn *runner) refuseOverdue(a *activation) {
 		}
 		rn.env.Reached("a late atomic send was refused")
 		rn.contention.endWait(a.ID, t)
+		rn.crowds.endWait(a, t, true)
 		// The caller may not be allowed to know the actor's key.
 		why := abortOf(messages.Abort_ABORT_BUSY, "an actor of the kind "+a.ID.Kind+" has more work than can end in time; retry later")
 		why.Code = lateCode

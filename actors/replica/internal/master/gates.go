@@ -3,6 +3,7 @@ package master
 import (
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -11,7 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// gates limit how many transactions of crowded actors run at a time; crowds.go has the side that asks.
+// gates limit how many transactions of crowded actors run at a time;
+// crowds.go and crowded_receivers.go have the side that asks.
 //
 // Transactions that share many actors form cycles all the time. Each loser starts again at once, and locks actors that
 // the winner has yet to reach. Random pauses would end that, but leave the actors idle, and favor new callers. So such
@@ -23,13 +25,14 @@ type gates struct {
 	env    *shared.Env
 	ledger *ledger
 	all    []*gate
+	byName map[string]*gate
 }
 
-// gate is for the transactions that one method starts.
+// gate is for the transactions that one method starts, or for those that name one receiver.
 type gate struct {
 	name string
-	// width is in steps, of which each transaction takes gateSteps.
-	width int
+	// width is in steps, of which each transaction takes gateSteps. pace multiplies its changes.
+	width, pace int
 	// waiting is sorted by age. It is empty unless the gate is full.
 	inside, waiting []*applicant
 	// stay is the mean time inside. interval is the mean time between two entries while others wait.
@@ -52,6 +55,8 @@ type applicant struct {
 const (
 	// A transaction without a conflict adds one step, and a conflict takes conflictSteps. So about one in three has a conflict.
 	gateSteps, conflictSteps = 16, 2
+	// receiverPace is the pace of a receiver's gate. The last actor of hundreds of transactions may be crowded for just a moment.
+	receiverPace = 4
 	// A transaction counts as gone after stayFactor times the mean stay, and at least stayMin. It is stalled, or its node is.
 	stayFactor, stayMin = 4, 500 * time.Millisecond
 	// refusalPause is how long a transaction waits before a refusal, or an eighth of its time if that is less. Callers that retry at
@@ -62,12 +67,17 @@ const (
 )
 
 func (gs *gates) get(name string) *gate {
-	for _, g := range gs.all {
-		if g.name == name {
-			return g
-		}
+	if g := gs.byName[name]; g != nil {
+		return g
 	}
-	g := &gate{name: name, width: gateSteps}
+	g := &gate{name: name, width: gateSteps, pace: 1}
+	if strings.HasPrefix(name, receiverGate) {
+		g.pace = receiverPace
+	}
+	if gs.byName == nil {
+		gs.byName = map[string]*gate{}
+	}
+	gs.byName[name] = g
 	gs.all = append(gs.all, g)
 	return g
 }
@@ -117,9 +127,9 @@ func (gs *gates) leave(req *call.Request) {
 		gs.remove(g, i)
 	}
 	if n := int(ask.GetConflicts()); n > 0 {
-		g.width = max(g.width-n*conflictSteps, gateSteps)
+		g.width = max(g.width-n*conflictSteps*g.pace, gateSteps)
 	} else if len(g.waiting) > 0 { // a gate that limits nobody would grow without bound
-		g.width++
+		g.width += g.pace
 	}
 	for len(g.waiting) > 0 && !g.full() {
 		gs.letIn(g, g.waiting[0], true)
@@ -143,7 +153,11 @@ func (gs *gates) ticked() {
 			g.width += gateSteps
 			gs.dismiss(g, &messages.Reply{Code: messages.Code_CODE_CONFLICT}) // those of a dead node won't ask again
 		}
-		return len(g.inside) == 0 && time.Duration(now-g.enteredAt) > gateKept
+		unused := len(g.inside) == 0 && time.Duration(now-g.enteredAt) > gateKept
+		if unused {
+			delete(gs.byName, g.name)
+		}
+		return unused
 	})
 }
 
@@ -180,7 +194,7 @@ func (gs *gates) drop() {
 	for _, g := range gs.all {
 		gs.dismiss(g, gs.ledger.notMaster())
 	}
-	gs.all = nil
+	gs.all, gs.byName = nil, nil
 }
 
 // answer answers questions. The ledger does not count them while they wait, or they would delay a transfer.

@@ -95,6 +95,7 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 		return true
 	}
 	rn.contention.addConflict(a.ID, t)
+	rn.crowds.endWait(a, t, false)
 	rn.refuseSend(a, t, abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked"))
 	return false
 }

@@ -201,6 +201,9 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		rc.noteRejection(t)
 	}
 	t.visit.leave()
+	if t.Atomic != nil {
+		reply.Crowded = t.crowded
+	}
 	if t.Delivery != nil {
 		rc.verdicts.sendEnded(t)
 	}

@@ -161,6 +161,7 @@ func (rn *runner) start(a *activation) {
 		run.Turns[i].Trace = t.req.Call.GetTrace()
 		run.Turns[i].Limit = rn.limitNow(t)
 		rn.contention.endWait(a.ID, t)
+		rn.crowds.endWait(a, t, false)
 		rn.plantedCallerOfBatch(run, i)
 	}
 	a.running, a.effectBytes = run, 0
@@ -336,6 +337,10 @@ func (rn *runner) finished(run *turnRun) {
 		case rn.mayCancelUnloaded(a, done):
 			rn.active.release(a)
 			t.cancelsTasks, refused = true, true
+			unrun = append(unrun, t)
+		case rn.crowds.holdsBack(a, t, done):
+			rn.active.release(a)
+			refused = true
 			unrun = append(unrun, t)
 		case done.Panic != nil:
 			rn.handlePanic(a, t, done.Panic)

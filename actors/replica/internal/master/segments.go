@@ -61,7 +61,7 @@ func (ts *transactions) hold(p *preparedTurn) bool {
 // deliverLocally queues the next send of a held turn. It needs no number yet, because nothing can repeat it.
 func (ts *transactions) deliverLocally(p *preparedTurn, partition uint64) {
 	req := &call.Request{Call: p.nextCall(), Partition: partition}
-	req.Call.GetCause().GetAtomic().WaitMs = p.nextWaitMs(ts.env)
+	req.Call.GetCause().GetAtomic().WaitMs = ts.nextWaitMs(p)
 	req.Done = func(reply *messages.Reply) {
 		// A send that has run is answered after its sender is unlocked.
 		if p.undecided() && !ts.runner.closed {

@@ -197,6 +197,7 @@ func TestLocalAbortLeavesNothingInTheLog(t *testing.T) {
 	f.wantConflicts(t, 1)
 	wantExactly(t, "logged turns", len(f.unflushedTurns()), 0)
 	f.unlock("c", reader)
+	f.deliverAll() // the long wait has sent it to a gate
 	wantStatuses(t, "1", p)
 }
 

@@ -77,6 +77,13 @@ type transactionPart struct {
 	prepared *preparedTurn
 	// visit is set once the turn was sent to a gate.
 	visit *visit
+	// receiver is the tag of the receiver whose gate the turn passes, or 0. crowded has the tags of those for which its sends have
+	// waited long. wasLate is set once one has waited too long.
+	receiver uint32
+	crowded  []uint32
+	wasLate  bool
+	// queuedAt is the steady time at which an atomic send reached its actor.
+	queuedAt int64
 	// askedBefore is messages.Turn.asked of a turn that an earlier master has prepared.
 	askedBefore string
 	// conflicts counts the attempts that have lost a conflict.
@@ -295,6 +302,8 @@ func (ts *transactions) abort(p *preparedTurn) {
 	case p.loaded: // it has no payload, so its caller must repeat it
 	case why.GetAbort() == messages.Abort_ABORT_CONFLICT:
 		ts.restart(p)
+		return
+	case why.GetCode() == lateCode && ts.runner.crowds.restartsLate(p):
 		return
 	case why.GetAbort() == messages.Abort_ABORT_OUT_OF_ORDER:
 		ts.env.Reached("a transaction started again in the order of its sends")

@@ -1,0 +1,139 @@
+package master
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/feature"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
+
+// A refused atomic send ends its transaction's locks, but an abort across groups costs as many commits as a success. So the
+// excess must wait before it writes or locks anything. The first actor can't show the overload, because it may be new in each call.
+//
+// A receiver is therefore crowded too, once a send has waited long for it. The answer carries its tag back to the first actor's
+// master. If a handler there names the receiver, the master discards the effects, and sends the turn through its own gate for that
+// receiver. Long waits narrow the gate as conflicts do. One gate for the whole method would need no tags, but a slow actor would
+// then stop the transactions between all others.
+
+const (
+	// crowdedWait is the wait of a send that makes its receiver crowded. It is well below patienceMax, so that the gate narrows
+	// before attempts are lost.
+	crowdedWait = 100 * time.Millisecond
+	// lockedWaitMax limits the waits of a transaction's sends, whatever its deadline, until one of them has been late. The
+	// transaction then starts again at that receiver's gate, which bounds the number that wait with locks.
+	lockedWaitMax = 750 * time.Millisecond
+	// receiverGate starts the name of a receiver's gate.
+	receiverGate = "@"
+)
+
+// crowdedReceiver has the steady time of the newest long wait for a receiver, and the tick up to which it stays crowded.
+type crowdedReceiver struct {
+	reported int64
+	until    uint64
+}
+
+func gateOfReceiver(tag uint32) string { return fmt.Sprintf("%s%08x", receiverGate, tag) }
+
+// endWait is called when a turn leaves the queue of its actor.
+func (cs *crowds) endWait(a *activation, t *turn, late bool) {
+	if t.queuedAt != 0 && (late || cs.env.Cfg.Steady()-t.queuedAt > int64(crowdedWait)) {
+		t.queuedAt = 0
+		cs.report(t, protocol.ActorTag(a.ID.Kind, a.ID.Key))
+	}
+}
+
+// report passes crowded receivers from a turn to the start of its segment. That turn answers with them, or is the transaction's first.
+func (cs *crowds) report(t *turn, tags ...uint32) {
+	if len(tags) == 0 || !cs.env.Writes(feature.PatientSends) { // earlier levels have no gates
+		return
+	}
+	if t.sender != nil {
+		t = t.sender.firstOfSegment().turn
+	}
+	t.crowded = append(t.crowded, tags...)
+	if t.Atomic != nil {
+		return
+	}
+	for _, tag := range tags {
+		cs.receivers[tag] = crowdedReceiver{reported: cs.env.Cfg.Steady(), until: cs.crowdedUntil()}
+		if t.visit != nil && t.visit.receiver == tag {
+			t.visit.conflicts++
+		}
+	}
+}
+
+// prolongReceiver keeps a receiver crowded while its gate makes transactions wait.
+func (cs *crowds) prolongReceiver(tag uint32) {
+	cs.receivers[tag] = crowdedReceiver{reported: cs.receivers[tag].reported, until: cs.crowdedUntil()}
+}
+
+func (cs *crowds) forgetReceivers() {
+	maps.DeleteFunc(cs.receivers, func(_ uint32, r crowdedReceiver) bool { return r.until < cs.env.Tick })
+}
+
+// holdsBack reports whether a turn would start a transaction with a crowded receiver. It must then run again, after the gate.
+func (cs *crowds) holdsBack(a *activation, t *turn, done *turns.Turn) bool {
+	startsTransaction := len(done.Effects.Atomic) > 0 && done.Err == nil && done.Panic == nil && t.Atomic == nil
+	if !startsTransaction || len(cs.receivers) == 0 || t.visit != nil {
+		return false
+	}
+	// Of several receivers, the one with the newest long wait is the one that its gate does not protect yet.
+	var chosen uint32
+	for _, s := range done.Effects.Atomic {
+		tag := protocol.ActorTag(s.GetKind(), s.GetKey())
+		if r, crowded := cs.receivers[tag]; crowded && (chosen == 0 || r.reported > cs.receivers[chosen].reported) {
+			chosen = tag
+		}
+	}
+	if chosen != 0 {
+		cs.env.Reached("a transaction was held back for a crowded receiver")
+		cs.needsGate(a, t, chosen)
+	}
+	return chosen != 0
+}
+
+// needsGate makes divert send a turn to the gate of a receiver.
+func (cs *crowds) needsGate(a *activation, t *turn, receiver uint32) {
+	t.receiver = receiver
+	if a.crowd == nil {
+		a.crowd = &crowd{until: cs.env.Tick}
+	}
+}
+
+// sendsEndBy returns the limit of the turn's atomic sends in steady time, or 0. It reports whether that is lockedWaitMax.
+func (p *preparedTurn) sendsEndBy(cs *crowds) (endBy int64, mayRestart bool) {
+	t, brief := p.turn, p.lockedAt+int64(lockedWaitMax)
+	if t.Atomic != nil || t.wasLate || !cs.env.Writes(feature.PatientSends) {
+		return t.Limit.EndBy, false
+	}
+	if t.Limit.EndBy != 0 && t.Limit.EndBy <= brief {
+		return t.Limit.EndBy, false
+	}
+	return brief, true
+}
+
+// restartsLate starts a transaction again whose send was late, if its caller has more time, and reports that.
+func (cs *crowds) restartsLate(p *preparedTurn) bool {
+	if _, mayRestart := p.sendsEndBy(cs); !mayRestart {
+		return false
+	}
+	cs.env.Reached("a transaction started again after a late send")
+	t := p.turn
+	t.wasLate = true
+	// A stored answer has no tags, and a node of an earlier release passes none on. The turn then runs without a gate.
+	if n := len(t.crowded); n > 0 && (t.visit == nil || t.visit.receiver != t.crowded[n-1]) {
+		t.leaveGate()
+		cs.needsGate(p.act, t, t.crowded[n-1])
+	}
+	p.act.requeue([]*turn{t})
+	return true
+}
+
+// leaveGate lets a turn go to another gate.
+func (t *turn) leaveGate() {
+	t.visit.leave()
+	t.visit, t.receiver = nil, 0
+}
