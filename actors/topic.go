@@ -76,7 +76,7 @@ func (c Topic[M]) Unsubscribe(tx Turn) {
 //
 // While even the fastest subscriber lags by [TopicLagMax], the turn fails with [CodeOverloaded]. That check makes the
 // handler run twice, and covers the topics of its first run. Turns that handle sends skip it, because a subscriber could
-// otherwise wait for itself. So do the departures of members.
+// otherwise wait for itself. So do the departures of members. A forward or an atomic send has it if a client waits for it.
 //
 // A turn that calls [Tx.Erase] can't publish. A workflow publishes by calling an actor that does.
 func (c Topic[M]) Publish(tx Turn, msg M) {

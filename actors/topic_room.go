@@ -22,7 +22,7 @@ func (t *turn) checkRoom() {
 		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
 	}
 	// A subscriber could wait for itself, and a member would never leave. A turn that is only repeated publishes nothing.
-	handlesSend := t.from.Kind != "" || t.effects.departure
+	handlesSend := (t.from.Kind != "" && !t.atomic.GetForClient()) || t.effects.departure
 	if h := t.activation.host; handlesSend || h == nil || h.Repeats {
 		return
 	}
@@ -33,14 +33,22 @@ func (t *turn) checkRoom() {
 			t.requireRoom(q)
 		}
 	}
-	if !asked {
-		t.waitFor(&protocol.UnansweredError{Asks: t.asksForRoom()})
+	if asked {
+		return
+	}
+	if asks := t.asksForRoom(); len(asks) > 0 {
+		t.waitFor(&protocol.UnansweredError{Asks: asks})
 	}
 }
 
-// asksForRoom returns one ask for each topic that the turn publishes to.
+// asksForRoom returns one ask for each topic that the turn publishes to. A topic that its own transaction has locked can't answer.
 func (t *turn) asksForRoom() (asks []*protocol.Ask) {
 	seen := map[string]bool{}
+	for _, locked := range t.atomic.GetLocked() {
+		if locked.GetKind() == protocol.TopicKind {
+			seen[locked.GetKey()] = true
+		}
+	}
 	for _, s := range t.effects.sends {
 		if s.GetKind() == protocol.TopicKind && s.GetMethod() == protocol.TopicPublish && !seen[s.GetKey()] {
 			seen[s.GetKey()] = true
@@ -52,6 +60,10 @@ func (t *turn) asksForRoom() (asks []*protocol.Ask) {
 
 // requireRoom ends the turn unless a topic has answered that it has room.
 func (t *turn) requireRoom(q *protocol.Ask) {
+	// A transaction does not keep its locks for an answer. If the topic stays silent, its undelivered sends slow the client down.
+	if t.atomic != nil && q.Reply.GetCode() != CodeRejected {
+		return
+	}
 	switch q.Reply.GetCode() {
 	case CodeOK:
 	case CodeRejected:

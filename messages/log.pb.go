@@ -1352,6 +1352,9 @@ type AtomicSend struct {
 	// Nothing older waits for the transaction, so the command may wait for an older lock, until a Hurry arrives. Sent
 	// from level 5 on.
 	Patient bool `protobuf:"varint,10,opt,name=patient,proto3" json:"patient,omitempty"`
+	// A client's command has started the transaction, so the limits that slow clients down may refuse this one. Only a first attempt
+	// has it: a later one may have to learn what later actors have decided. Earlier releases ignore it.
+	ForClient bool `protobuf:"varint,15,opt,name=for_client,json=forClient,proto3" json:"for_client,omitempty"`
 	// See Send. Sent from level 7 on, as is in_order.
 	Overtakes bool `protobuf:"varint,12,opt,name=overtakes,proto3" json:"overtakes,omitempty"`
 	// The transaction runs again after ABORT_OUT_OF_ORDER, so no send may overtake another.
@@ -1466,6 +1469,13 @@ func (x *AtomicSend) GetGiveUp() *Rejection {
 func (x *AtomicSend) GetPatient() bool {
 	if x != nil {
 		return x.Patient
+	}
+	return false
+}
+
+func (x *AtomicSend) GetForClient() bool {
+	if x != nil {
+		return x.ForClient
 	}
 	return false
 }
@@ -6182,7 +6192,7 @@ const file_log_proto_rawDesc = "" +
 	"\arequest\x18\x04 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x14\n" +
 	"\x05began\x18\x05 \x01(\x03R\x05began\x12.\n" +
 	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
-	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xd6\x03\n" +
+	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xf5\x03\n" +
 	"\n" +
 	"AtomicSend\x12\x1b\n" +
 	"\tfrom_kind\x18\x01 \x01(\tR\bfromKind\x12\x19\n" +
@@ -6196,7 +6206,9 @@ const file_log_proto_rawDesc = "" +
 	"\x05after\x18\b \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12.\n" +
 	"\agive_up\x18\t \x01(\v2\x15.ringmaster.RejectionR\x06giveUp\x12\x18\n" +
 	"\apatient\x18\n" +
-	" \x01(\bR\apatient\x12\x1c\n" +
+	" \x01(\bR\apatient\x12\x1d\n" +
+	"\n" +
+	"for_client\x18\x0f \x01(\bR\tforClient\x12\x1c\n" +
 	"\tovertakes\x18\f \x01(\bR\tovertakes\x12\x19\n" +
 	"\bin_order\x18\r \x01(\bR\ainOrder\x12\x17\n" +
 	"\await_ms\x18\x0e \x01(\rR\x06waitMs\"7\n" +

@@ -3,6 +3,8 @@
 //
 // A refused call returns to its caller. A refused send, timer or step of a task is retried.
 //
+// UndeliveredSends and Quarantine slow clients down, so they also apply to an atomic send for which a client waits.
+//
 // A guard against users' work does not hold the runtime's own: departures, rights, probes, leases, deletions and erasures. That
 // work is bounded, and often ends the trouble.
 package guard
@@ -197,7 +199,7 @@ var table = [Count]rule{
 	AskMemory: {
 		reason:      "waits before its first ask while asks fill their share of memory, and is refused after five seconds",
 		releasedBy:  "askMemory.takeReady, as other asking turns end",
-		appliesTo:   Command | Send | Departure | Timer | TaskStep, // no other turn can ask
+		appliesTo:   Command | Send | Departure | Timer | TaskStep, // an atomic send has locks, and asks only for room
 		overtakenBy: turns,                                         // as far as AskOrder allows
 	},
 	EffectMemory: {

@@ -19,7 +19,8 @@ import (
 //
 // Suspending the handler instead would keep its actor busy, and two actors that ask each other would deadlock. Here a waiting
 // turn holds up only the later turns of its sequence or, if its asks keep changing, its actor's commands. Queries and atomic sends
-// never wait behind it, and can't ask. So no wait is part of a cycle.
+// never wait behind it, and their handlers can't ask. So no wait is part of a cycle; topics.go has the rule for an atomic send
+// that publishes.
 //
 // The log knows nothing of a wait. The request counts as running in its session, and starts over after a failover.
 type asks struct {
@@ -36,13 +37,15 @@ type asks struct {
 	// expiring has the waits of the actors that can expire.
 	expiring map[actors.ActorID][]*askWait
 	memory   askMemory
+	// withRoom has the topics that have not refused an atomic send in this tick.
+	withRoom map[string]bool
 }
 
 func newAsks(env *shared.Env, l *ledger, rn *runner) *asks {
 	return &asks{
 		env: env, ledger: l, runner: rn, sequences: map[sequence]*askWait{}, expiring: map[actors.ActorID][]*askWait{},
-		contended: map[actors.ActorID]*askWait{},
-		memory:    askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
+		contended: map[actors.ActorID]*askWait{}, withRoom: map[string]bool{},
+		memory: askMemory{env: env, ledger: l, byAsker: map[asker]*askQueue{}},
 	}
 }
 
@@ -119,6 +122,10 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 		w.endQuery(q, noRoomForAsks())
 		return
 	}
+	if t.Atomic != nil && w.asks.withRoom[q.Key] {
+		w.endQuery(q, recentRoom)
+		return
+	}
 	c := &messages.Call{
 		Kind: q.Kind, Key: q.Key, Method: q.Method, Payload: q.Payload, Query: true, Cause: askedCause,
 		TimeoutMs: uint32(t.askTime(env).Milliseconds()), Trace: trace,
@@ -129,6 +136,9 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 
 // askTime limits the turn's next wait.
 func (t *turn) askTime(env *shared.Env) time.Duration {
+	if t.Atomic != nil {
+		return roomTimeMax
+	}
 	if left, limited := t.waitLeft(env); limited {
 		return min(askTimeMax, max(left, time.Millisecond)) // a timeout of 0 would mean that the call sets none
 	}
@@ -232,6 +242,9 @@ func (as *asks) resume(w *askWait) {
 	} else {
 		a.queue = append(a.queue, t) // such a wait has held up no other turn
 	}
+	if t.Atomic != nil {
+		as.resumeAtomic(a, t)
+	}
 	rn.start(a)
 }
 
@@ -265,6 +278,7 @@ func (as *asks) waitAhead(t *turn) *askWait {
 }
 
 func (as *asks) ticked() {
+	clear(as.withRoom)
 	as.ready = append(as.ready, as.memory.takeOverdue()...)
 	as.advance()
 	ended := func(w *askWait) bool { return w.turns == nil }

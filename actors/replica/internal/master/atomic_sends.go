@@ -43,6 +43,7 @@ func (p *preparedTurn) nextCall() *messages.Call {
 		Locked: append(slices.Clip(locked), nameOf(p.act.ID)), Rest: sends[1:], Began: p.row.GetBegan(), GiveUp: p.giveUp,
 		Forward: next.GetForward(), Overtakes: next.GetOvertakes(), InOrder: p.turn.inOrder,
 	}
+	cause.ForClient = p.forClient && !p.unsure
 	return &messages.Call{
 		Kind: next.GetKind(), Key: next.GetKey(), Method: next.GetMethod(), Payload: next.GetPayload(),
 		Request: p.row.GetRequest(), Cause: &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: cause}}, Trace: p.row.GetTrace(),

@@ -33,7 +33,7 @@ func TestAtomicSendsFormAChain(t *testing.T) {
 	wantProtoText(t, second.GetRequest(), "client: %q sequence: %d low_water: %d",
 		first.GetClient(), first.GetSequence()+1, first.GetSequence())
 	wantProtoText(t, second.GetCause().GetAtomic(), `from_kind: "counter" from_key: "a" began: %d patient: true wait_ms: 750
-		locked {kind: "counter" key: "a"} locked {kind: "counter" key: "b"} after {partition: 1 index: 3}`, began)
+		for_client: true locked {kind: "counter" key: "a"} locked {kind: "counter" key: "b"} after {partition: 1 index: 3}`, began)
 	wantExactly(t, "brief wait for a master", second.GetElsewhere(), true)
 
 	var got []string

@@ -43,6 +43,7 @@ var (
 //	?c1    an atomic send, ReplyTo   erase   erases the actor
 //	~c1    an ordinary one, ReplyTo  empty   replies with the empty message
 //	+5000  pads the reply            panic   panics
+//	@f     subscribes to a topic     !f      publishes to it
 type groups struct {
 	t        *testing.T
 	table    *messages.Table
@@ -52,6 +53,8 @@ type groups struct {
 	// network has the calls and replies that have not arrived, oldest first. submitted has all calls of the masters.
 	network   []func()
 	submitted []*messages.Call
+	// loses selects the calls that never arrive. It may be nil.
+	loses func(*messages.Call) bool
 	// log has the committed entries of all groups, in order. logged is the newest index of each group in it.
 	log    []*messages.Entry
 	logged map[*fixture]uint64
@@ -128,6 +131,8 @@ func (g *groups) followPlan(tx counterTx, plan planText) (reply planText, err er
 		case step[0] == '+':
 			padding, _ := strconv.Atoi(rest)
 			reply.Value += strings.Repeat(".", padding)
+		case step[0] == '@' || step[0] == '!':
+			topicStep(tx, step)
 		case step[0] == '>':
 			reply, err = planContinue.Forward(tx, rest, plan)
 		case step[0] == '?':
@@ -158,6 +163,9 @@ func (g *groups) masterOf(partition uint64) *fixture {
 
 func (g *groups) submit(c *messages.Call, done func(*messages.Reply)) {
 	g.submitted = append(g.submitted, c)
+	if g.loses != nil && g.loses(c) {
+		return
+	}
 	g.network = append(g.network, func() {
 		g.request(c, func(reply *messages.Reply) { g.network = append(g.network, func() { done(reply) }) })
 	})

@@ -38,6 +38,12 @@ func (t *turn) class() guard.Class {
 
 func (t *turn) subjectTo(g guard.Guard) bool { return g.AppliesTo(t.class()) }
 
+// limitedBy is subjectTo for the guards that slow clients down, which follow a client's command along its transaction. A refusal
+// there ends the whole transaction without effects. A topic takes subscribers however many sends it has.
+func (t *turn) limitedBy(g guard.Guard) bool {
+	return t.subjectTo(g) || (t.Atomic.GetForClient() && !protocol.IsHiddenKind(t.req.Call.GetKind()))
+}
+
 func (t *turn) mayOvertake(g guard.Guard) bool { return g.OvertakenBy(t.class()) }
 
 // turnLane identifies the turns of an actor that a guard keeps in order.
@@ -115,7 +121,7 @@ const sendsRetryMs = 200
 // refuseForSends refuses a request to an actor that has too many undelivered sends.
 func (m *Master) refuseForSends(id actors.ActorID, t *turn) *messages.Reply {
 	waiting := m.outbox.Waiting(id)
-	if waiting < m.env.Cfg.Limits.SendsWaiting || !t.subjectTo(guard.UndeliveredSends) {
+	if waiting < m.env.Cfg.Limits.SendsWaiting || !t.limitedBy(guard.UndeliveredSends) {
 		return nil
 	}
 	m.env.Reached("an actor had too many pending sends")

@@ -38,6 +38,26 @@ func (m *Master) refuseForPace(id actors.ActorID, t *turn) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "the topic's earlier sends go first"}
 }
 
+// An atomic send that publishes for a client asks for room while the earlier actors are locked. So it waits for at most
+// roomTimeMax, which also breaks a cycle through a locked topic, and then goes on. An answer serves until the next tick, or a
+// busy first actor could run only one transaction per round trip.
+const roomTimeMax = patienceMax
+
+// recentRoom stands for such an answer.
+var recentRoom = &messages.Reply{Code: messages.Code_CODE_OK}
+
+// resumeAtomic takes an atomic send that has asked for room, and is back in its queue.
+func (as *asks) resumeAtomic(a *activation, t *turn) {
+	for _, q := range t.Earlier.Answers.Asks {
+		if q.Reply != recentRoom && q.Reply.GetCode() != messages.Code_CODE_REJECTED {
+			as.withRoom[q.Key] = true
+		}
+	}
+	if a.locked() { // by another transaction, so the wait may be a deadlock
+		as.runner.checkQueue(a)
+	}
+}
+
 // passReceipts starts the turns in which topics learn of their delivered messages.
 func (m *Master) passReceipts() {
 	if !m.mode.Allows(shared.ActivityBackground) {

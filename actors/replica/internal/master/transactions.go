@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -103,6 +104,8 @@ type preparedTurn struct {
 	row  *messages.PreparedTurn
 	// broadcasts are not in the row, so another master sends none.
 	broadcasts []*messages.Broadcast
+	// forClient is set if a client's command has started the transaction. It is not in the row either.
+	forClient bool
 	// since is the tick from which this master has had the turn, and lockedAt the steady time.
 	since    uint64
 	lockedAt int64
@@ -146,6 +149,7 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	p := ts.lock(a, t, preparedRow(a, t, done))
 	p.row.Sends = ts.route(t, done.Atomic)
 	p.broadcasts = done.Broadcasts
+	p.forClient = t.Atomic.GetForClient() || t.class() == guard.Command
 	if t.Atomic != nil {
 		t.began = t.Atomic.GetBegan()
 	} else if t.began == 0 { // a turn that runs again keeps its age

@@ -215,7 +215,12 @@ func TestAtomicSendsPassTheLimitsOfQueues(t *testing.T) {
 			f := newLimitedTransactionFixture(t, limits)
 			f.call(command("b", "Pass", 1, 1))
 			f.inNetwork = nil
-			p := f.call(moveOf("a", "b c", 2))
+			c := moveOf("a", "b c", 2)
+			if limits.SendsWaiting > 0 { // that limit is for clients; see TestBacklogSlowsClientsOnEveryRoute
+				c = sentByCounter("d", c)
+				c.Request.Client = []byte("the sends of a d")
+			}
+			p := f.call(c)
 			f.deliverAll()
 			if p.value() != 1 {
 				t.Errorf("got %v, want the value 1", p.Reply)

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/errtext"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/turnwatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -23,7 +24,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
 	rn.verdicts.turnFailed(t, reason, false)
 	// The outbox, the timers and the tasks count their own failures, and report them as failing work.
-	if t.subjectTo(guard.Quarantine) {
+	if t.limitedBy(guard.Quarantine) {
 		rn.failures.AddRequest(rn.env.Tick, a.ID, quarantineKey(t.req.Call))
 	}
 }
@@ -113,8 +114,11 @@ func (rn *runner) countRefusedCall(t *turn) {
 	rn.host.Turns.Watch.Of(t.Method).Count(turnwatch.Call, turnwatch.Failed, 0)
 }
 
-// quarantineKey identifies a request together with its caller, on whom a handler's failure may depend.
+// quarantineKey identifies a request together with its caller or sender, on whom a handler's failure may depend.
 func quarantineKey(c *messages.Call) uint64 {
+	if send := c.GetCause().GetAtomic(); send != nil {
+		return digestOf(c) ^ protocol.ActorHash(send.GetFromKind(), send.GetFromKey())
+	}
 	if c.GetCaller() == "" && c.GetClaims() == nil {
 		return digestOf(c)
 	}
@@ -125,14 +129,16 @@ func quarantineKey(c *messages.Call) uint64 {
 
 // quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.
 func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
-	if !rn.failures.Any() || !t.subjectTo(guard.Quarantine) {
+	if !rn.failures.Any() || !t.limitedBy(guard.Quarantine) {
 		return nil
 	}
 	n := rn.failures.Quarantined(rn.env.Tick, quarantineKey(t.req.Call))
 	if n == 0 {
 		return nil
 	}
-	rn.countRefusedCall(t)
+	if t.Atomic == nil {
+		rn.countRefusedCall(t)
+	}
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"request quarantined for %v: %s of %s %s or timed out on it %d times; nothing was changed, fix the handler",
 		turns.QuarantineTime, t.Name(), id, errtext.Panicked, n)}
