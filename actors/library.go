@@ -106,22 +106,35 @@ func (l libraryTurn) Warn(message string, args ...any) {
 	if a.host == nil {
 		return
 	}
-	suppressed, ok := a.host.Warnings.Allow(a.id.Kind, message)
-	if !ok {
-		return
-	}
-	if suppressed > 0 {
-		args = append(slices.Clip(args), library.SuppressedKey, suppressed)
-	}
-	a.turnLogger().Warn(message, args...) //nolint:sloglint // callers pass constants
+	kind, limiter, logger := a.id.Kind, a.host.Warnings, a.turnLogger()
+	a.report(func() {
+		suppressed, ok := limiter.Allow(kind, message)
+		if !ok {
+			return
+		}
+		if suppressed > 0 {
+			args = append(slices.Clip(args), library.SuppressedKey, suppressed)
+		}
+		logger.Warn(message, args...) //nolint:sloglint // callers pass constants
+	})
 }
 
 // reportIncident counts and logs an incident. The message must be a constant.
 func (t *turn) reportIncident(incident protocol.Incident, message string, args ...any) {
 	if h := t.activation.host; h != nil && h.CountIncident != nil {
-		h.CountIncident(t.actor.Kind, incident)
+		count, kind := h.CountIncident, t.actor.Kind
+		t.activation.report(func() { count(kind, incident) })
 	}
 	libraryTurn{t}.Warn(message, args...)
+}
+
+// report runs a function once the turn has taken effect. The activation must have a host.
+func (a *Activation) report(f func()) {
+	if a.host.DefersReports {
+		a.host.Request.Reports = append(a.host.Request.Reports, f)
+	} else {
+		f()
+	}
 }
 
 func (l libraryTurn) CountAsFailed() {

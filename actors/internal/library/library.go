@@ -73,7 +73,7 @@ type Effects interface {
 
 // Warnings is the part of a [Turn] that only reports problems.
 type Warnings interface {
-	// Warn logs through the turn's logger at once, however the turn ends. A node writes at most one line a second
+	// Warn logs through the turn's logger. A node waits for the turn's commit, and writes at most one line a second
 	// for each kind and message, so the message must be a constant. The attribute "suppressed" counts the other lines.
 	Warn(message string, args ...any)
 	// CountAsFailed makes the node count the turn as failed, although it commits.
@@ -107,6 +107,8 @@ type Host struct {
 	Warnings *WarningLimiter
 	// CountIncident may be nil. Any goroutine may call it.
 	CountIncident func(kind string, incident protocol.Incident)
+	// DefersReports is set if the host runs Request.Reports. Otherwise a turn logs and counts at once.
+	DefersReports bool
 	// Request changes before each turn, so every activation has its own copy of the Host.
 	Request Request
 }
@@ -125,6 +127,8 @@ type Request struct {
 	Overtakes bool
 	// CountsAsFailed is set by [Warnings.CountAsFailed].
 	CountsAsFailed bool
+	// Reports log the turn's warnings and count its incidents. They are true only if the turn commits.
+	Reports []func()
 }
 
 // ErrYielded is the cause of the error of a turn that has called [Turn.Yield].

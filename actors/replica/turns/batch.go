@@ -92,6 +92,8 @@ type Turn struct {
 	Effects actors.Effects
 	Err     error
 	Panic   *Panic
+	// Reports is library.Request.Reports.
+	Reports []func()
 	// Took is the time of the handler; 0 without Costs.
 	Took time.Duration
 

@@ -264,6 +264,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 		t.Effects, t.Err = r.live.Command(in)
 	}
 	r.yielded = t.Err != nil && errors.Is(t.Err, library.ErrYielded)
+	t.Reports = r.host.Request.Reports
 	t.parked = t.Err == nil && r.host.Request.CountsAsFailed
 	return rec
 }

@@ -89,11 +89,10 @@ func (a *atomicAttempt) Deliver() {
 		after := &messages.LogPosition{Partition: reply.GetPartition(), Index: reply.GetIndex()}
 		ts.decide(p, &decision{rejection: ts.withOrigin(p, reply.GetRejection()), after: after, answer: reply})
 	case messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_CONFLICT:
-		// Only after 'ringmaster recover': this group has lost the entry with the decision, and later ones.
-		next := p.row.GetSends()[0]
-		ts.env.Logger.Error("the decision of a transaction was lost; discarding its prepared turn, check both actors",
-			"actor", p.act.ID.String(), "method", p.turn.Name(), "next_actor", next.GetKind()+"/"+next.GetKey())
-		ts.decide(p, &decision{rejection: abortOf(messages.Abort_ABORT_FAILED, "its decision was lost with a majority of replicas")})
+		// Either a successor has finished the transaction, and this decision never commits. Or 'ringmaster recover' has lost
+		// this group's entry with the decision, and later ones.
+		why := abortOf(messages.Abort_ABORT_FAILED, "its decision was lost with a majority of replicas")
+		ts.decide(p, &decision{rejection: why, lost: true})
 	default:
 		ts.undelivered(p, reply)
 	}

@@ -157,6 +157,7 @@ func (m *Master) Committed(index, term uint64) {
 	for p := m.pipeline; len(p.inFlight) > 0 && p.inFlight[0].index <= index; {
 		b := p.committed()
 		m.liveQueries.Committed(b.entry, b.index)
+		b.runReports()
 		m.sendReplies(b)
 		if b.otherEffects {
 			m.startEffects(b)

@@ -181,5 +181,7 @@ func (ix *indexes) drop(x *liveIndex) {
 	kind := x.row.GetKind()
 	ix.change(b, apply.IndexDelete, rows.IndexKey(kind, x.id), nil)
 	ix.change(b, apply.IndexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
-	ix.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
+	b.report(func() {
+		ix.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
+	})
 }

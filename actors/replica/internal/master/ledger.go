@@ -66,6 +66,8 @@ type turn struct {
 	// arrived is the partition's time at which the turn reached an actor that can expire; 0 unless it postpones the expiry.
 	arrived  int64
 	askUsage askUsage
+	// reports are the warnings of its handler's last run.
+	reports []func()
 	transactionPart
 }
 

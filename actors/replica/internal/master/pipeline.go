@@ -89,6 +89,8 @@ type batch struct {
 	replies []heldReply
 	// spans are recorded after the commit.
 	spans []library.FinishedSpan
+	// reports run after the commit; see committed_reports.go.
+	reports []func()
 	// broadcasts are sent after the commit.
 	broadcasts []*messages.Broadcast
 	// otherEffects is set if a turn has effects besides its state and answer; see apply.HasOtherEffects.

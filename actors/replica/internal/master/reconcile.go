@@ -197,9 +197,10 @@ func (rc *reconciler) run(s *relationSweep, id actors.ActorID) {
 }
 
 func (rc *reconciler) finish(s *relationSweep) {
-	rc.pipeline.queueBatch().entry.Reconciled = rc.begun
+	b := rc.pipeline.queueBatch()
+	b.entry.Reconciled = rc.begun
 	rc.sweep = nil
 	if s.found > 0 {
-		rc.env.Logger.Info("reconciled the relations after a recovery or restore", "actors", s.found)
+		b.report(func() { rc.env.Logger.Info("reconciled the relations after a recovery or restore", "actors", s.found) })
 	}
 }

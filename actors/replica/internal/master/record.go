@@ -98,6 +98,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		rc.pipeline.open.broadcasts = append(rc.pipeline.open.broadcasts, done.Broadcasts...)
 		size += broadcastBytes(done.Broadcasts)
 	}
+	rc.pipeline.open.report(t.reports...)
 	if s := done.Spans; s != nil {
 		rc.pipeline.open.spans = append(rc.pipeline.open.spans, s.Finished...)
 		t.untracedTimers = s.UntracedTimers
@@ -150,8 +151,8 @@ func (rc *recorder) warnLargeState(a *activation) {
 		return
 	}
 	a.warned, rc.warnAt = true, rc.env.Tick+warnTicks
-	rc.env.Logger.Warn("large actor state; move growing data to buckets",
-		"actor", a.ID.String(), "bytes", len(a.state))
+	actor, size := a.ID.String(), len(a.state)
+	rc.pipeline.open.report(func() { rc.env.Logger.Warn("large actor state; move growing data to buckets", "actor", actor, "bytes", size) })
 }
 
 func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messages.Turn) int {

@@ -379,6 +379,7 @@ func (rn *runner) finished(run *turnRun) {
 func (rn *runner) takeResult(run *turnRun, i int) {
 	t, done := run.requests[i], &run.Turns[i]
 	t.slow, run.act.slow = run.OnWorker, done.Took >= rn.env.Cfg.Limits.Tick
+	t.reports = done.Reports
 	if done.Err != nil && rn.runsAgain(run, i) {
 		return
 	}

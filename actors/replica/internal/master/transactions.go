@@ -131,6 +131,8 @@ type decision struct {
 	after *messages.LogPosition
 	// answer is the next actor's, which may have a forwarded reply. It may be nil.
 	answer *messages.Reply
+	// lost is set if the next actor no longer has its answer.
+	lost bool
 }
 
 // undecided reports whether the turn still locks its actor.
@@ -167,6 +169,9 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 func (ts *transactions) committed(b *batch) {
 	for _, p := range b.decided {
 		p.numbers.settled = true
+		if p.decision.lost {
+			ts.reportLostDecision(p)
+		}
 	}
 	for _, p := range b.prepared {
 		ts.deliver(p)
@@ -267,6 +272,7 @@ func (ts *transactions) recordAnswer(p *preparedTurn) *messages.Reply {
 	t.decision = p.decision
 	defer func() { t.decision = nil }()
 	if why != nil {
+		t.reports = nil // they concern its discarded effects
 		reply := &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}
 		ts.recorder.record(a, t, ts.rejected(p), reply)
 		return reply
@@ -319,11 +325,7 @@ func (ts *transactions) abort(p *preparedTurn) {
 	if why.GetCode() == lateCode {
 		reply.RetryAfterMs = turns.LatePause(t.timeLeft(ts.env))
 	}
-	if reply.GetCode() == messages.Code_CODE_OVERLOADED {
-		ts.env.Transactions.Overloaded.Add(1)
-	} else {
-		ts.env.Transactions.Failed.Add(1)
-	}
+	ts.countAbort(reply)
 	ts.runner.answerFailure(t, reply)
 	if t.Delivery != nil {
 		ts.runner.returnSendsBehind(a, t)
