@@ -168,7 +168,7 @@ const contendedAfter = 2
 func (t *turn) asksAreContended() bool {
 	earlier := t.activation.answers
 	return earlier.Waits >= contendedAfter && slices.ContainsFunc(earlier.Asks, func(q *protocol.Ask) bool {
-		return !q.ForRoom() && !slices.Contains(t.effects.asks, q) // an ask for room is never among the handler's own
+		return !q.OfRuntime() && !slices.Contains(t.effects.asks, q) // such an ask is never among the handler's own
 	})
 }
 

@@ -53,6 +53,8 @@ type pendingEffects struct {
 	subscribed     []string
 	acknowledgment *messages.Send
 	published      bool
+	// newTopics are those of subscribed whose subscriptions the turn has created.
+	newTopics []string
 	// member is the client that joins or leaves. reply is that of a turn without a handler.
 	member     string
 	reply      []byte

@@ -35,7 +35,8 @@ func (b *Behavior) Repeat(
 	a.Elsewhere(func(kind string) bool { return usesKind(s, kind) })
 	a.SetHost(&library.Host{
 		Repeats: true, KeepsRelations: !s.GetResult().GetDeleted(), IgnoresWatchers: !reportsFailing(s),
-		Logger: logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes()),
+		Reserved: func(topic string) bool { return hadReserved(s, topic) },
+		Logger:   logger, Level: s.GetLevel, ActivationBytes: int(s.GetActivationBytes()),
 	})
 	effects, err := a.commandOrQuery(b.inputOf(s))
 	if store.Missed != nil {
@@ -93,6 +94,13 @@ func (b *Behavior) loadSample(s *messages.TurnSample, store Buckets) (before *Ac
 func reportsFailing(s *messages.TurnSample) bool {
 	return slices.ContainsFunc(s.GetResult().GetTimers(), func(c *messages.TimerChange) bool {
 		return c.GetName() == protocol.FailingTimer
+	})
+}
+
+// hadReserved reports whether a sampled turn subscribed to a topic outside its transaction.
+func hadReserved(s *messages.TurnSample, topic string) bool {
+	return slices.ContainsFunc(s.GetResult().GetSends(), func(send *messages.Send) bool {
+		return send.GetKind() == protocol.TopicKind && send.GetKey() == topic && send.GetMethod() == protocol.TopicSubscribe
 	})
 }
 

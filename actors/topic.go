@@ -43,7 +43,8 @@ func (c Topic[M]) String() string { return c.name }
 // Subscribe makes a command of the turn's actor get the messages that are published from now on, until
 // [Topic.Unsubscribe] or the actor's deletion. Subscribing again only replaces the command.
 //
-// The topic joins the turn's transaction, as with [Atomic], so it knows the subscriber when the turn commits. A turn that
+// The topic knows the subscriber when the turn commits. It joins the turn's transaction, as with [Atomic]. If that has other
+// receivers, the turn instead reserves its place in the topic first, which makes the handler run twice. A turn that
 // handles an atomic send or a task's result is the exception: its request to subscribe travels like an ordinary send, and the
 // actor misses what is published before that request arrives.
 //
@@ -56,6 +57,7 @@ func (c Topic[M]) Subscribe(tx Turn, command Taker[M]) {
 	t.activation.subscription = knownSubscription{}
 	if r, isNew := t.relate(topics, c.name, method{kind, name, false}); isNew { // a new command for an old ID may not commit
 		t.activation.subscription = knownSubscription{c.name, r}
+		t.effects.newTopics = append(t.effects.newTopics, c.name)
 	}
 	if p := t.effects; !slices.Contains(p.subscribed, c.name) {
 		p.subscribed = append(p.subscribed, c.name)
@@ -105,19 +107,24 @@ func (c Topic[M]) inTurn(tx Turn, name string) *turn {
 
 func topicActor(name string) ActorID { return ActorID{protocol.TopicKind, name} }
 
-// sendSubscriptions tells the topics of the turn's subscriptions. They come last in its transaction, so one topic is never locked.
+// sendSubscriptions tells the topics of the turn's subscriptions. Those without a reservation come last in its transaction.
 func (t *turn) sendSubscriptions() {
+	receivers := len(t.effects.atomic)
+	t.reserve()
 	for _, name := range t.effects.subscribed {
 		r, found := topics.Get(t, name)
 		if !found {
 			continue
 		}
 		s := t.sendAbout(r, topicActor(name), protocol.TopicSubscribe)
+		receivers++
 		switch {
 		case t.atomic != nil || t.task != nil: // the transaction may have the topic already, and a task's report can start none
 			t.addSend(s)
-		case len(t.effects.atomic) == TransactionActorsMax-1:
+		case receivers == TransactionActorsMax: // any reservation may fail
 			t.fail("the turn has more than %d subscriptions and atomic sends; subscribe in several turns", TransactionActorsMax-1)
+		case t.isReserved(name, r):
+			t.addSend(s)
 		default:
 			t.addAtomic(method{s.GetKind(), s.GetMethod(), false}, s)
 		}

@@ -236,7 +236,9 @@ type TopicState struct {
 	// The topic has sent itself the command that continues its work.
 	Continues bool `protobuf:"varint,11,opt,name=continues,proto3" json:"continues,omitempty"`
 	// The timer that looks for lost batches is set.
-	TimerSet      bool `protobuf:"varint,12,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"`
+	TimerSet bool `protobuf:"varint,12,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"`
+	// Some subscribers may be reserved, so that timer must look at all. Earlier releases ignore it.
+	HasReserved   bool `protobuf:"varint,21,opt,name=has_reserved,json=hasReserved,proto3" json:"has_reserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -355,6 +357,13 @@ func (x *TopicState) GetTimerSet() bool {
 	return false
 }
 
+func (x *TopicState) GetHasReserved() bool {
+	if x != nil {
+		return x.HasReserved
+	}
+	return false
+}
+
 // TopicBlock is a row with some of a topic's subscribers.
 type TopicBlock struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -436,7 +445,10 @@ type TopicSubscriber struct {
 	BatchLimit uint32 `protobuf:"varint,13,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`
 	// Its failing message was taken back, and the batch stays open for a pause. sent is the start of that pause. Written from
 	// level 6 on.
-	BacksOff      bool `protobuf:"varint,20,opt,name=backs_off,json=backsOff,proto3" json:"backs_off,omitempty"`
+	BacksOff bool `protobuf:"varint,20,opt,name=backs_off,json=backsOff,proto3" json:"backs_off,omitempty"`
+	// The subscribing turn may not have committed, so the messages wait. sent is the time of the reservation. Earlier releases ignore
+	// it, so it counts only before the first batch.
+	Reserved      bool `protobuf:"varint,21,opt,name=reserved,proto3" json:"reserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -565,6 +577,13 @@ func (x *TopicSubscriber) GetBatchLimit() uint32 {
 func (x *TopicSubscriber) GetBacksOff() bool {
 	if x != nil {
 		return x.BacksOff
+	}
+	return false
+}
+
+func (x *TopicSubscriber) GetReserved() bool {
+	if x != nil {
+		return x.Reserved
 	}
 	return false
 }
@@ -790,7 +809,9 @@ type TopicPage struct {
 	// Selects none.
 	Empty bool `protobuf:"varint,2,opt,name=empty,proto3" json:"empty,omitempty"`
 	// In a probe: ends all pauses. Written from level 6 on.
-	RetryAll      bool `protobuf:"varint,20,opt,name=retry_all,json=retryAll,proto3" json:"retry_all,omitempty"`
+	RetryAll bool `protobuf:"varint,20,opt,name=retry_all,json=retryAll,proto3" json:"retry_all,omitempty"`
+	// In a probe: continues although no subscriber is busy.
+	ForReserved   bool `protobuf:"varint,21,opt,name=for_reserved,json=forReserved,proto3" json:"for_reserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -842,6 +863,13 @@ func (x *TopicPage) GetEmpty() bool {
 func (x *TopicPage) GetRetryAll() bool {
 	if x != nil {
 		return x.RetryAll
+	}
+	return false
+}
+
+func (x *TopicPage) GetForReserved() bool {
+	if x != nil {
+		return x.ForReserved
 	}
 	return false
 }
@@ -1060,7 +1088,7 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\fwithin_batch\x18\v \x01(\x04R\vwithinBatch\">\n" +
 	"\x0eRelationCounts\x12\x10\n" +
 	"\x03own\x18\x01 \x01(\x05R\x03own\x12\x1a\n" +
-	"\bwatchers\x18\x02 \x01(\x05R\bwatchers\"\xca\x02\n" +
+	"\bwatchers\x18\x02 \x01(\x05R\bwatchers\"\xed\x02\n" +
 	"\n" +
 	"TopicState\x12\x16\n" +
 	"\x06newest\x18\x01 \x01(\x04R\x06newest\x12\x18\n" +
@@ -1076,13 +1104,14 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\x06cursor\x18\n" +
 	" \x01(\fR\x06cursor\x12\x1c\n" +
 	"\tcontinues\x18\v \x01(\bR\tcontinues\x12\x1b\n" +
-	"\ttimer_set\x18\f \x01(\bR\btimerSet\"k\n" +
+	"\ttimer_set\x18\f \x01(\bR\btimerSet\x12!\n" +
+	"\fhas_reserved\x18\x15 \x01(\bR\vhasReserved\"k\n" +
 	"\n" +
 	"TopicBlock\x12=\n" +
 	"\vsubscribers\x18\x01 \x03(\v2\x1b.ringmaster.TopicSubscriberR\vsubscribers\x12\x1e\n" +
 	"\n" +
 	"overflowed\x18\x02 \x01(\bR\n" +
-	"overflowed\"\x96\x03\n" +
+	"overflowed\"\xb2\x03\n" +
 	"\x0fTopicSubscriber\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x18\n" +
 	"\ahandled\x18\x02 \x01(\x04R\ahandled\x12\x14\n" +
@@ -1099,7 +1128,8 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\asingles\x18\f \x01(\rR\asingles\x12\x1f\n" +
 	"\vbatch_limit\x18\r \x01(\rR\n" +
 	"batchLimit\x12\x1b\n" +
-	"\tbacks_off\x18\x14 \x01(\bR\bbacksOffB\f\n" +
+	"\tbacks_off\x18\x14 \x01(\bR\bbacksOff\x12\x1a\n" +
+	"\breserved\x18\x15 \x01(\bR\breservedB\f\n" +
 	"\n" +
 	"_batch_end\"\xbc\x01\n" +
 	"\fTopicMessage\x12\x18\n" +
@@ -1120,11 +1150,12 @@ const file_ringmaster_relations_proto_rawDesc = "" +
 	"\fTopicErasure\x12\x1c\n" +
 	"\tpublisher\x18\x01 \x01(\x06R\tpublisher\x12\x12\n" +
 	"\x04send\x18\x02 \x01(\x04R\x04send\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"R\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"u\n" +
 	"\tTopicPage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\fR\x04from\x12\x14\n" +
 	"\x05empty\x18\x02 \x01(\bR\x05empty\x12\x1b\n" +
-	"\tretry_all\x18\x14 \x01(\bR\bretryAll\"\xf1\x01\n" +
+	"\tretry_all\x18\x14 \x01(\bR\bretryAll\x12!\n" +
+	"\ffor_reserved\x18\x15 \x01(\bR\vforReserved\"\xf1\x01\n" +
 	"\tTopicLags\x12B\n" +
 	"\vsubscribers\x18\x01 \x03(\v2 .ringmaster.TopicLags.SubscriberR\vsubscribers\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12,\n" +

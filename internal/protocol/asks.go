@@ -28,8 +28,14 @@ func (a *Ask) Same(other *Ask) bool {
 	return bytes.Equal(a.Payload, other.Payload) || (a.Request != nil && SameMessage(a.Request, a.Payload, other.Payload))
 }
 
-// ForRoom reports whether the runtime makes the ask, for a turn that publishes.
-func (a *Ask) ForRoom() bool { return a.Kind == TopicKind }
+// OfRuntime reports whether the runtime makes the ask, after the handler has returned.
+func (a *Ask) OfRuntime() bool { return a.Kind == TopicKind }
+
+// ForRoom reports whether the ask is for a turn that publishes.
+func (a *Ask) ForRoom() bool { return a.OfRuntime() && !a.Reserves() }
+
+// Reserves reports whether the ask is for a turn that subscribes. It is the only ask that calls a command.
+func (a *Ask) Reserves() bool { return a.OfRuntime() && a.Method == TopicReserve }
 
 // Answers has what the earlier runs of a turn's handler have asked.
 type Answers struct {

@@ -22,6 +22,9 @@ const (
 	TopicSubscribe   = "Subscribe"
 	TopicUnsubscribe = "Unsubscribe"
 	TopicPublish     = "Publish"
+	// TopicReserve keeps the later messages for a messages.TopicSubscriber whose turn has yet to commit. TopicRelease ends that.
+	TopicReserve = "Reserve"
+	TopicRelease = "Release"
 	// TopicAcknowledge ends a batch, and TopicReceipts those of a messages.TopicReceipts.
 	TopicAcknowledge = "Acknowledge"
 	TopicReceipts    = "Receipts"

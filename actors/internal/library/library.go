@@ -97,6 +97,10 @@ type Host struct {
 	Yields bool
 	// Repeats is set if the host only runs turns again, so that no topic needs room for their messages.
 	Repeats bool
+	// Reserves is set if the host takes asks that reserve a subscription's place in its topic.
+	Reserves bool
+	// Reserved, if set, replaces the answers to those asks. A sample lacks them.
+	Reserved func(topic string) bool
 	// KeepsRelations is set if a deletion ends no relations. The sample of a turn that kept its actor lacks them.
 	KeepsRelations bool
 	// IgnoresWatchers is set if a failing state causes no notice. The sample of a turn that sent none lacks the watchers.

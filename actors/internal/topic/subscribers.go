@@ -29,23 +29,34 @@ const (
 func (t *turn) subscribe(r *messages.Relation) {
 	s, b := t.find(t.From(), uint64(r.GetId()))
 	if s == nil {
-		s = &messages.TopicSubscriber{Kind: t.From().Kind, Key: t.From().Key, Relation: r.GetId(), Handled: t.State.GetNewest()}
-		b = t.blockWithRoom(t.From())
-		b.Subscribers = append(b.Subscribers, s)
-		t.State.Subscribers++
-		t.State.Current++
+		s, b = t.addSubscriber(t.From(), r.GetId())
 		t.State.Fastest = t.State.GetNewest() // it starts without a lag
 	}
 	s.Method = r.GetMethod()
+	if isReserved(s) {
+		t.confirm(s)
+	}
 	t.endBackoff(s) // the new command may succeed
 	b.changed = true
 }
 
+func (t *turn) addSubscriber(actor actors.ActorID, relation uint32) (*messages.TopicSubscriber, *block) {
+	s := &messages.TopicSubscriber{Kind: actor.Kind, Key: actor.Key, Relation: relation, Handled: t.State.GetNewest()}
+	b := t.blockWithRoom(actor)
+	b.Subscribers = append(b.Subscribers, s)
+	b.changed = true
+	t.State.Subscribers++
+	t.State.Current++
+	return s, b
+}
+
 func (t *turn) unsubscribe(r *messages.Relation) {
-	s, b := t.find(t.From(), uint64(r.GetId()))
-	if s == nil {
-		return
+	if s, b := t.find(t.From(), uint64(r.GetId())); s != nil {
+		t.removeSubscriber(s, b)
 	}
+}
+
+func (t *turn) removeSubscriber(s *messages.TopicSubscriber, b *block) {
 	if s.BatchEnd != nil {
 		t.State.Busy--
 	}
@@ -115,8 +126,12 @@ func (t *turn) sendBatch(s *messages.TopicSubscriber) bool {
 	if s.BatchEnd != nil || s.GetHandled() == t.State.GetNewest() {
 		return false
 	}
-	numbers, end := t.nextBatch(s)
 	t.State.Busy++
+	if isReserved(s) {
+		s.BatchEnd = new(s.GetHandled())
+		return true
+	}
+	numbers, end := t.nextBatch(s)
 	s.Batch++
 	s.BatchEnd, s.Interrupted = &end, false
 	s.Singles = max(s.GetSingles(), 1) - 1
@@ -197,6 +212,11 @@ func (t *turn) takeReceipts(receipts *messages.TopicReceipts) {
 func (t *turn) answered(subscriber actors.ActorID, header string) {
 	h := protocol.ParseTopicHeader(header)
 	s, b := t.find(subscriber, h.Relation)
+	if isReserved(s) { // it has answered a probe, so a master of an earlier release has taken its request to subscribe
+		t.confirm(s)
+		b.changed = true
+		return
+	}
 	if s == nil || s.BatchEnd == nil || s.GetBatch() != h.Batch {
 		return // the subscription has ended, or a probe has caused a second answer
 	}
@@ -227,23 +247,29 @@ func (t *turn) answered(subscriber actors.ActorID, header string) {
 // probe asks a page of subscribers about their old batches, with pauses that double. A recovery from the loss of a majority
 // can lose an acknowledgment, and its subscriber would never get another message.
 func (t *turn) probe(page *messages.TopicPage) {
-	done := func() bool { return t.State.GetBusy() == 0 }
+	forReserved := page.GetForReserved()
+	if len(page.GetFrom()) == 0 {
+		forReserved = t.State.GetHasReserved()
+		t.State.HasReserved = false // until a page finds one
+	}
+	done := func() bool { return t.State.GetBusy() == 0 && !forReserved }
 	visit := func(s *messages.TopicSubscriber) bool {
+		t.State.HasReserved = t.State.GetHasReserved() || isReserved(s)
 		if !s.GetBacksOff() {
 			return t.probeIfDue(s)
 		}
 		return (page.GetRetryAll() || t.backoffIsOverdue(s)) && t.endBackoff(s)
 	}
 	if next := t.changePage(page.GetFrom(), done, visit); next != nil && !done() {
-		t.sendToSelf(probe.Name(), &messages.TopicPage{From: next, RetryAll: page.GetRetryAll()})
+		t.sendToSelf(probe.Name(), &messages.TopicPage{From: next, RetryAll: page.GetRetryAll(), ForReserved: forReserved})
 		return
 	}
 	t.State.TimerSet = false
 }
 
-// probeIfDue asks a subscriber about its batch, and reports whether that was due.
+// probeIfDue asks a subscriber about its batch or its reservation, and reports whether that was due.
 func (t *turn) probeIfDue(s *messages.TopicSubscriber) bool {
-	if s.BatchEnd == nil || t.ageOfBatch(s)>>s.GetProbes() < probeAfter {
+	if (s.BatchEnd == nil && !isReserved(s)) || t.ageOfBatch(s)>>s.GetProbes() < probeAfter {
 		return false
 	}
 	s.Probes++
@@ -254,7 +280,11 @@ func (t *turn) probeIfDue(s *messages.TopicSubscriber) bool {
 // reconcile asks a page of subscribers whether they still subscribe, and whether their batches have ended.
 func (t *turn) reconcile(page *messages.TopicPage) {
 	next := t.changePage(page.GetFrom(), func() bool { return false }, func(s *messages.TopicSubscriber) bool {
-		t.sendProbe(s)
+		if isReserved(s) { // its turn may be about to commit, so the timer asks it later
+			t.State.HasReserved = true
+		} else {
+			t.sendProbe(s)
+		}
 		return false
 	})
 	if next != nil {

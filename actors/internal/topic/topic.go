@@ -54,6 +54,9 @@ func Behavior() *actors.Behavior {
 	return actors.Define(kind, actors.MaxEffects(actors.TurnBytesMax),
 		on(command[*messages.Relation](protocol.TopicSubscribe), (*turn).subscribe),
 		on(command[*messages.Relation](protocol.TopicUnsubscribe), (*turn).unsubscribe),
+		// The subscriber's master calls these two, outside any turn.
+		on(actors.NewCommand[*messages.TopicSubscriber, *emptypb.Empty](kind, protocol.TopicReserve), (*turn).reserve),
+		on(actors.NewCommand[*messages.TopicSubscriber, *emptypb.Empty](kind, protocol.TopicRelease), (*turn).release),
 		on(command[*messages.TopicMessage](protocol.TopicPublish), (*turn).publish),
 		on(command[*emptypb.Empty](protocol.TopicAcknowledge), (*turn).takeAnswer),
 		on(command[*messages.TopicReceipts](protocol.TopicReceipts), (*turn).takeReceipts),
@@ -76,6 +79,9 @@ func on[Req proto.Message](c actors.Command[Req, *emptypb.Empty], handle func(*t
 		existed := tx.State.GetSubscribers() > 0
 		t := &turn{Tx: tx, blocks: map[string]*block{}}
 		handle(t, req)
+		if t.rejection != nil {
+			return nil, t.rejection
+		}
 		t.saveBlocks()
 		switch {
 		case tx.State.GetSubscribers() > 0:
@@ -96,6 +102,8 @@ type turn struct {
 	read map[uint64]*messages.TopicMessage
 	// blocks has those that its request has needed, by key.
 	blocks map[string]*block
+	// rejection ends the turn without effects.
+	rejection error
 }
 
 // sendToSelf leaves work to a later turn. Command.Send would fail after a full page of sends.
@@ -141,7 +149,7 @@ func (t *turn) advance() {
 		s.Continues = true
 		t.sendToSelf(resume.Name(), nil)
 	}
-	if s.GetBusy() > 0 && !s.GetTimerSet() {
+	if (s.GetBusy() > 0 || s.GetHasReserved()) && !s.GetTimerSet() {
 		s.TimerSet = true
 		probe.Schedule(t, nil, actors.In(probeAfter), actors.Named("probe"))
 	}

@@ -99,7 +99,7 @@ func (am *askMemory) admit(w *askWait, missing []*protocol.Ask) bool {
 	for _, q := range missing {
 		bytes += sizeOfAsk(q)
 	}
-	queue := am.queueOf(asker{t.Method, missing[0].ForRoom()})
+	queue := am.queueOf(asker{t.Method, missing[0].OfRuntime()})
 	if len(queue.waits) == 0 && am.reserve(t, queue, bytes) { // otherwise, new turns could starve those that wait
 		return true
 	}

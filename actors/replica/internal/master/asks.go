@@ -131,6 +131,9 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 		TimeoutMs: uint32(t.askTime(env).Milliseconds()), Trace: trace,
 	}
 	w.plantedAskStale(c)
+	if q.Reserves() {
+		c = callOfTopic(q, q.Method, c.GetTimeoutMs())
+	}
 	env.Cfg.Submit(c, func(reply *messages.Reply) { w.take(q, reply) })
 }
 

@@ -51,7 +51,7 @@ func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
 			Host: library.Host{
 				Level: node.WritableLevel, ActivationBytes: cfg.Limits.ActivationBytes,
 				Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),
-				CountIncident: cfg.Turns.CountIncident, DefersReports: true,
+				CountIncident: cfg.Turns.CountIncident, DefersReports: true, Reserves: true,
 			},
 		},
 	}

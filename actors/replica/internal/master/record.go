@@ -152,7 +152,9 @@ func (rc *recorder) warnLargeState(a *activation) {
 	}
 	a.warned, rc.warnAt = true, rc.env.Tick+warnTicks
 	actor, size := a.ID.String(), len(a.state)
-	rc.pipeline.open.report(func() { rc.env.Logger.Warn("large actor state; move growing data to buckets", "actor", actor, "bytes", size) })
+	rc.pipeline.open.report(func() {
+		rc.env.Logger.Warn("large actor state; move growing data to buckets", "actor", actor, "bytes", size)
+	})
 }
 
 func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messages.Turn) int {

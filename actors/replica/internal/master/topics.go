@@ -58,6 +58,24 @@ func (as *asks) resumeAtomic(a *activation, t *turn) {
 	}
 }
 
+// callOfTopic returns a command about the reservation that an ask names.
+func callOfTopic(q *protocol.Ask, method string, timeoutMs uint32) *messages.Call {
+	return &messages.Call{Kind: q.Kind, Key: q.Key, Method: method, Payload: q.Payload, TimeoutMs: timeoutMs}
+}
+
+// releaseReservations tells the topics that a subscribing turn has had no effect. If that fails, their probes find out.
+func (ts *transactions) releaseReservations(t *turn) {
+	if t.Earlier == nil {
+		return
+	}
+	for _, q := range t.Earlier.Answers.Asks {
+		if q.Reserves() {
+			c := callOfTopic(q, protocol.TopicRelease, uint32(askTimeMax.Milliseconds()))
+			ts.pipeline.afterCommit(func() { ts.env.Cfg.Submit(c, func(*messages.Reply) {}) })
+		}
+	}
+}
+
 // passReceipts starts the turns in which topics learn of their delivered messages.
 func (m *Master) passReceipts() {
 	if !m.mode.Allows(shared.ActivityBackground) {

@@ -275,6 +275,7 @@ func (ts *transactions) recordAnswer(p *preparedTurn) *messages.Reply {
 		t.reports = nil // they concern its discarded effects
 		reply := &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}
 		ts.recorder.record(a, t, ts.rejected(p), reply)
+		ts.releaseReservations(t)
 		return reply
 	}
 	done := effectsOf(p.row)
@@ -326,6 +327,7 @@ func (ts *transactions) abort(p *preparedTurn) {
 		reply.RetryAfterMs = turns.LatePause(t.timeLeft(ts.env))
 	}
 	ts.countAbort(reply)
+	ts.releaseReservations(t)
 	ts.runner.answerFailure(t, reply)
 	if t.Delivery != nil {
 		ts.runner.returnSendsBehind(a, t)

@@ -34,7 +34,7 @@ func (l *Log) noteAsks(x *actors.Execution, position func() int64) {
 		for _, q := range asks[wait.answers:] {
 			m := l.method(q.Kind, q.Method)
 			code := q.Reply.GetCode()
-			if m == nil || (code != actors.CodeOK && code != actors.CodeRejected) {
+			if m == nil || q.Reserves() || (code != actors.CodeOK && code != actors.CodeRejected) {
 				continue
 			}
 			l.answeredAsks = append(l.answeredAsks, &consistency.Op{

@@ -25,6 +25,10 @@ type subscription struct {
 	id    uint64
 }
 
+func subscriptionOf(s *messages.TopicSubscriber) subscription {
+	return subscription{actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, uint64(s.GetRelation())}
+}
+
 // subscriber is what a subscription has yet to get.
 type subscriber struct {
 	queue []*topicMessage
@@ -51,7 +55,7 @@ func (l *Log) topicTurn(r *Turn) {
 	if d := t.GetCause().GetDelivery(); d != nil {
 		from = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
 	}
-	request := &messages.Relation{}
+	request, reservation := &messages.Relation{}, &messages.TopicSubscriber{}
 	switch {
 	case t.GetRejection() != nil:
 	case r.restored || r.ranBeforeBackup():
@@ -60,6 +64,10 @@ func (l *Log) topicTurn(r *Turn) {
 		l.published(r)
 	case r.Method == protocol.TopicSubscribe && proto.Unmarshal(r.payload, request) == nil:
 		l.subscribed(name, subscription{from, uint64(request.GetId())}, false)
+	case r.Method == protocol.TopicReserve && proto.Unmarshal(r.payload, reservation) == nil:
+		l.subscribed(name, subscriptionOf(reservation), false)
+	case r.Method == protocol.TopicRelease && changesActor(t) && proto.Unmarshal(r.payload, reservation) == nil:
+		delete(l.topics[name], subscriptionOf(reservation))
 	case r.Method == protocol.TopicUnsubscribe && proto.Unmarshal(r.payload, request) == nil:
 		delete(l.topics[name], subscription{from, uint64(request.GetId())})
 	}
@@ -72,7 +80,7 @@ func (l *Log) subscribersRestored(r *Turn) {
 			continue
 		}
 		for _, s := range block.GetSubscribers() {
-			l.subscribed(r.Actor.Key, subscription{actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}, uint64(s.GetRelation())}, true)
+			l.subscribed(r.Actor.Key, subscriptionOf(s), true)
 		}
 	}
 }
