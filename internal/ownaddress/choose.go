@@ -20,6 +20,8 @@ type Evidence struct {
 	// Current is the address of a running node, and Linked means that a peer has a link to it.
 	Current netip.Addr
 	Linked  bool
+	// Unrouted means that Current was guessed while no default route started there.
+	Unrouted bool
 	// Reached are the addresses at which peers without a link keep reaching the node's gossip. Dialed are those from which
 	// the node has links to such peers.
 	Reached, Dialed []netip.Addr
@@ -109,16 +111,40 @@ func (e *Evidence) rank(n Network) (ranked []Choice) {
 	add(Dialed, e.Dialed...)
 	add(Route, n.sources(e.Join)...)
 	add(Route, n.sources(e.Members)...)
-	add(Guess, e.Current) // one guess is no reason to give up another
-	if len(ranked) > 0 {
-		return ranked
+	if e.hasBetterGuess(n) {
+		add(Guess, e.guesses(n)[0])
 	}
-	guesses := n.guesses()
-	if certified := slices.DeleteFunc(slices.Clone(guesses), func(ip netip.Addr) bool { return !e.certified(ip) }); len(certified) > 0 {
-		guesses = certified
+	add(Guess, e.Current)
+	if len(ranked) == 0 {
+		add(Guess, e.guesses(n)...)
 	}
-	add(Guess, guesses...)
 	return ranked
+}
+
+// guesses returns the addresses that may do without any evidence, the best first.
+func (e *Evidence) guesses(n Network) []netip.Addr {
+	guesses := slices.DeleteFunc(n.guesses(), func(ip netip.Addr) bool { return !n.offers(ip) })
+	if certified := slices.DeleteFunc(slices.Clone(guesses), func(ip netip.Addr) bool { return !e.certified(ip) }); len(certified) > 0 {
+		return certified
+	}
+	return guesses
+}
+
+// hasBetterGuess reports whether the machine's network has come up since the node took what there was, such as Docker's bridge.
+// Otherwise, one guess is no reason to give up another.
+func (e *Evidence) hasBetterGuess(n Network) bool {
+	if !n.offers(e.Current) || n.startsDefaultRoute(e.Current) {
+		return false
+	}
+	guesses := e.guesses(n)
+	if len(guesses) == 0 {
+		return false
+	}
+	best := guesses[0]
+	if n.startsDefaultRoute(best) {
+		return e.Unrouted || !n.running(e.Current)
+	}
+	return e.Unrouted && !n.running(e.Current) && n.running(best)
 }
 
 // awaitsReturn reports whether a member that has lost its address should wait for it. While a VPN is down, the default route

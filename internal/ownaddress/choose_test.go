@@ -1,6 +1,7 @@
 package ownaddress
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"slices"
@@ -148,6 +149,35 @@ func TestChoose(t *testing.T) {
 		want := Choice{ip(c.want), c.basis}
 		if got := Choose(fakeNetwork(c.machine), e); got != want {
 			t.Errorf("%s: got %v, want %v", c.name, got, want)
+		}
+	}
+}
+
+func TestGuessFromBeforeTheNetworkGivesWay(t *testing.T) {
+	const idle, busy = "172.17.0.1", "172.18.0.1" // Docker's bridges, without and with containers
+	for _, c := range []struct{ name, atStart, later, certified, want string }{
+		{"DHCP answers", idle + "/16", vpnDown, "", public},
+		{"containers run already", busy + "/16", vpnDown, "", public},
+		{"a network without a gateway", idle + "/16", private + "/24", "", private},
+		{"a bridge appears", private + "/24", busy + "/16", "", private},
+		{"only the bridge is certified", idle + "/16", vpnDown, idle, idle},
+		{"nothing changes", idle + "/16", "", "", idle},
+	} {
+		machine := c.atStart
+		cfg := Config{
+			Members: func() map[string]netip.Addr { return nil },
+			Network: func(context.Context) Network { return fakeNetwork(machine) },
+		}
+		if c.certified != "" {
+			cfg.Certified = func(a netip.Addr) bool { return a == ip(c.certified) }
+		}
+		w, _ := Start(t.Context(), cfg)
+		machine += " " + c.later
+		if got := Choose(fakeNetwork(machine), w.evidence(nil)).Addr; got != ip(c.want) {
+			t.Errorf("%s: the running node chooses %s, want %s", c.name, got, c.want)
+		}
+		if _, restarted := Start(t.Context(), cfg); restarted.Addr != ip(c.want) {
+			t.Errorf("%s: the restarted node chooses %s, want %s", c.name, restarted.Addr, c.want)
 		}
 	}
 }

@@ -149,6 +149,13 @@ func (n Network) sources(to []netip.Addr) (from []netip.Addr) {
 // elsewhere has addresses that are reserved for documentation, so only a default route leads to them.
 var elsewhere = []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")}
 
+func (n Network) startsDefaultRoute(ip netip.Addr) bool {
+	return slices.Contains(n.sources(elsewhere), ip)
+}
+
+// running reports whether the interface of an address is connected.
+func (n Network) running(ip netip.Addr) bool { return n.Interface(ip).Flags&net.FlagRunning != 0 }
+
 // guesses returns the addresses of the default routes, and then the other global ones: of connected interfaces first, and IPv4 first.
 func (n Network) guesses() []netip.Addr {
 	var others []netip.Addr

@@ -57,6 +57,8 @@ type Watcher struct {
 	cfg     Config
 	join    []netip.Addr
 	current netip.Addr
+	// unrouted is Evidence.Unrouted.
+	unrouted bool
 	// worked is the evidence, and stored what the next start will take for it.
 	worked, stored netip.Addr
 	nextLook       time.Time
@@ -96,15 +98,17 @@ func Start(ctx context.Context, cfg Config) (*Watcher, Choice) {
 	if !w.worked.IsValid() && len(members) > 0 { // a node that is alone registers any guess
 		w.worked = cfg.Registered
 	}
-	choice := Choose(cfg.Network(ctx), w.evidence(members))
+	n := cfg.Network(ctx)
+	choice := Choose(n, w.evidence(members))
 	w.current = choice.Addr
+	w.unrouted = choice.Basis == Guess && !n.startsDefaultRoute(choice.Addr)
 	return w, choice
 }
 
 func (w *Watcher) evidence(members map[string]netip.Addr) Evidence {
 	return Evidence{
 		Join: w.join, Members: slices.SortedFunc(maps.Values(members), netip.Addr.Compare), Worked: w.worked,
-		Certified: w.cfg.Certified, Current: w.current,
+		Certified: w.cfg.Certified, Current: w.current, Unrouted: w.unrouted,
 	}
 }
 
