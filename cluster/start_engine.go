@@ -80,6 +80,7 @@ func (p *parts) startEngine(o *opening) error {
 		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects, ActivityAlerts: p.activityAlerts,
 		RetiredStores: func() (all, diverged []string) { return retiredStores(p.cfg.Dir) },
 		OtherClusters: &p.otherClusters, AddressAlerts: p.addressAlerts, Interrupted: p.history.Interrupted, Get: o.others.Get,
+		StopAlerts: p.stopOrder.Alerts,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

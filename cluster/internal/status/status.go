@@ -31,6 +31,8 @@ type Config struct {
 	ActivityAlerts func() []apitypes.Alert
 	// AddressAlerts reports why peers may not reach the node.
 	AddressAlerts func() []apitypes.Alert
+	// StopAlerts reports that the node with this name waits to stop.
+	StopAlerts    func(name string) []apitypes.Alert
 	Log, AuditLog Log
 
 	Self    *messages.Member
@@ -212,6 +214,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	status.Alerts = append(status.Alerts, r.cfg.ActivityAlerts()...)
 	status.Alerts = append(status.Alerts, r.cfg.AddressAlerts()...)
+	status.Alerts = append(status.Alerts, r.cfg.StopAlerts(status.Name)...)
 	status.Alerts = append(status.Alerts, logAlerts(status.Name, "log", r.cfg.Log)...)
 	status.Alerts = append(status.Alerts, logAlerts(status.Name, "audit log", r.cfg.AuditLog)...)
 	backup, backupAlerts := r.cfg.Backups()

@@ -8,9 +8,11 @@ package stoporder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -51,6 +53,8 @@ type Order struct {
 	stopping, leaving atomic.Bool
 	// wholeCluster stays set once all members were seen to stop, because the evidence ends with their processes.
 	wholeCluster atomic.Bool
+	// awaited has the members that Await waits for, or nil.
+	awaited atomic.Pointer[[]string]
 }
 
 // Routes returns the route by which other nodes learn this node's intent.
@@ -70,6 +74,7 @@ func (o *Order) Leave() {
 // even if the context has ended.
 func (o *Order) Await(ctx context.Context, report func(members []string)) error {
 	defer o.Leave()
+	defer o.awaited.Store(nil)
 	o.stopping.Store(true)
 	var reported []string
 	for {
@@ -79,6 +84,7 @@ func (o *Order) Await(ctx context.Context, report func(members []string)) error 
 		}
 		o.leaving.Store(false)
 		if err == nil && !slices.Equal(names, reported) {
+			o.awaited.Store(&names)
 			report(names)
 			reported = names
 		}
@@ -86,6 +92,20 @@ func (o *Order) Await(ctx context.Context, report func(members []string)) error 
 			return err
 		}
 	}
+}
+
+// Alerts reports that the node with this name waits to stop. It serves as usual, so nothing else shows that.
+func (o *Order) Alerts(name string) []apitypes.Alert {
+	awaited := o.awaited.Load()
+	if awaited == nil {
+		return nil
+	}
+	members := strings.Join(*awaited, ", ")
+	return []apitypes.Alert{{
+		Name:    "stop_waiting",
+		Message: fmt.Sprintf("%s was told to stop, and waits for %s, or partitions would lose their majority", name, members),
+		Fix:     fmt.Sprintf("bring %s back; or send %s a second signal, which stops it at once (--stop-wait)", members, name),
+	}}
 }
 
 // attempt shows that the node is leaving only if that looks safe. Otherwise a node that waits for long would hold up others.
@@ -99,8 +119,8 @@ func (o *Order) attempt(ctx context.Context) ([]string, error) {
 	return o.Blockers(ctx)
 }
 
-// Blockers returns the members that must return or catch up before this node can stop. If all members stop, there are none:
-// no node would be left to serve.
+// Blockers returns the members that must return or catch up before this node can stop. If all members stop or have
+// failed, there are none: no node would be left to serve.
 func (o *Order) Blockers(ctx context.Context) ([]string, error) {
 	if o.wholeCluster.Load() {
 		return nil, nil
@@ -142,6 +162,9 @@ func (o *Order) intentOf(ctx context.Context, m *apitypes.MemberStatus) intent {
 	} else if m.Linked {
 		return intent{} // an older program can't tell
 	}
+	// A failed member gets no signal, so it does not keep the whole cluster from stopping. One that left earlier is probably restarting.
+	failed := !m.Linked && m.State == gossip.Failed.String()
+	leftTogether := m.State == gossip.Left.String() && time.Since(m.Since) < sameTime
 	// A stopping node closes its API before its links, so silence may mean that it leaves.
-	return intent{Stopping: m.State == gossip.Left.String() && time.Since(m.Since) < sameTime, Leaving: true}
+	return intent{Stopping: failed || leftTogether, Leaving: true}
 }

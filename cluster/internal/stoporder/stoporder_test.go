@@ -58,6 +58,8 @@ type group struct {
 	orders map[string]*Order
 	// left has the time at which each stopped node has left.
 	left map[string]time.Time
+	// crashed is the one among them that has failed instead.
+	crashed string
 	// mostDown is the largest number of nodes that were stopped at once.
 	mostDown int
 }
@@ -101,6 +103,9 @@ func (g *group) status(self string) *apitypes.Status {
 		m := apitypes.MemberStatus{Name: name, APIAddress: name, Self: name == self, Linked: true, Level: g.level}
 		if since, found := g.left[name]; found {
 			m.Linked, m.State, m.Since = false, "left", since
+		}
+		if name == g.crashed {
+			m.State = "failed"
 		}
 		s.Members = append(s.Members, m)
 		s.Partitions[0].Replicas = append(s.Partitions[0].Replicas, name)
@@ -187,6 +192,38 @@ func TestOlderProgramsAreNotAsked(t *testing.T) {
 		g.level--
 		if g.stop(t.Context(), "a", 0) > 0 {
 			t.Error("a has waited for nodes that can't answer")
+		}
+	})
+}
+
+func TestClusterWithAFailedNodeStopsAtOnce(t *testing.T) {
+	for stopped, want := range map[string]int{"b c": 0, "b": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(1, "a b c")
+			g.crashed = "a"
+			g.left["a"] = time.Now().Add(-time.Minute)
+			if expired := g.stop(t.Context(), stopped, 0); expired != want {
+				t.Errorf("of %s, %d have waited for a; want %d", stopped, expired, want)
+			}
+		})
+	}
+}
+
+func TestWaitingNodeRaisesAnAlert(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(1, "a b c")
+		g.left["a"] = time.Now()
+		o, _ := g.order("b")
+		var during []apitypes.Alert
+		err := o.Await(t.Context(), func([]string) {
+			during = o.Alerts("b")
+			g.start("a")
+		})
+		if err != nil || len(during) != 1 || !strings.HasPrefix(during[0].Message, "b was told to stop, and waits for a,") {
+			t.Errorf("got the alerts %v and the error %v", during, err)
+		}
+		if after := o.Alerts("b"); after != nil {
+			t.Errorf("after the wait: %v", after)
 		}
 	})
 }
