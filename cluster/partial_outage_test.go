@@ -89,6 +89,24 @@ func testNodesServeThroughAPartialOutage(t *testing.T, ownerLost bool) {
 	waitFor(t, first+" to get calls", func() bool { return getsCalls(first) })
 }
 
+func TestLastNodeGetsCalls(t *testing.T) { inVirtualTime(t, testLastNodeGetsCalls) }
+
+func testLastNodeGetsCalls(t *testing.T) {
+	l := startLocal(t, 3, testConfig(t))
+	last := l.Node("n1")
+	if err := l.Kill("n2", "n3"); err != nil {
+		t.Fatal(err)
+	}
+	passes := func(probe string) bool { return testnodes.Answers(t.Context(), "http://"+last.Addr()+probe) }
+	waitFor(t, "the last node to be unready", func() bool { return !passes("/readyz") })
+	for range 30 { // the reasons change for some time
+		if !passes("/readyz?serving") {
+			t.Fatalf("the last node gets no calls: %s", httpText(t, http.MethodGet, last, "/readyz?verbose"))
+		}
+		_ = sched.Sleep(t.Context(), time.Second)
+	}
+}
+
 // pairThatSparesTheOwner returns two replicas of some partition, without which the ring's own partition has a majority.
 func pairThatSparesTheOwner(t *testing.T, partitions []api.PartitionStatus) []string {
 	ring := partitions[0].Replicas

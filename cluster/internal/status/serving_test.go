@@ -1,7 +1,10 @@
 package status
 
 import (
+	"context"
+	"errors"
 	"testing"
+	"testing/synctest"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -38,5 +41,49 @@ func TestReadyForWorkingPartitions(t *testing.T) {
 		if got := readyForWorkingPartitions(s); got != test.want {
 			t.Errorf("%s: got %t, want %t", test.about, got, test.want)
 		}
+	}
+}
+
+func TestNodeWithoutMastersIsALastResort(t *testing.T) {
+	statusOf := func(name, master string) *apitypes.Status {
+		s := &apitypes.Status{Name: name, ClusterID: "c", Epoch: 1, Members: []apitypes.MemberStatus{{Name: "a"}, {Name: "b"}}}
+		for i := range s.Members {
+			s.Members[i].Self = s.Members[i].Name == name
+			s.Members[i].Linked = s.Members[i].Self
+		}
+		for id := range uint64(2) {
+			s.Partitions = append(s.Partitions, apitypes.PartitionStatus{ID: id, Master: master, Role: apitypes.RoleSlave})
+		}
+		return s
+	}
+	for _, test := range []struct {
+		about              string
+		other              *apitypes.Status
+		neverReady, drains bool
+		want               bool
+	}{
+		{about: "the other node is down", want: true},
+		{about: "the other node has no masters either", other: statusOf("b", ""), want: true},
+		{about: "it is cut off from a node that works", other: statusOf("b", "b")},
+		{about: "it was never ready", neverReady: true},
+		{about: "it drains", drains: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := New(Config{Get: func(_ context.Context, _, _ string, into any) error {
+				if test.other == nil {
+					return errors.New("connection refused")
+				}
+				*into.(*apitypes.Status) = *test.other
+				return nil
+			}})
+			if !test.neverReady {
+				close(r.ready)
+			}
+			s := statusOf("a", "")
+			s.Draining = test.drains
+			if got := r.serving(s); got != test.want {
+				t.Errorf("%s: got %t, want %t", test.about, got, test.want)
+			}
+		})
 	}
 }
