@@ -47,6 +47,9 @@ func (p *parts) openFeed(o *opening) {
 		Tasks:    p.attempts.Stats,
 		Lists:    func() (_, _ []api.CallStats) { return p.server.ListStats() },
 		Sockets:  func() (int, int) { return p.server.Connections() },
+		Own: func(ctx context.Context, path string, into any) error {
+			return o.others.Get(ctx, p.self.GetApiAddress(), path, into)
+		},
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {
 			return p.server.FollowRingEvents(ctx, from, emit)
 		},

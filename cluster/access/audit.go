@@ -60,6 +60,8 @@ type Entry struct {
 	// Repair is the ID of the action's repair, if any. Actors is then the number of its actors in this entry.
 	Repair string `json:"repair,omitempty"`
 	Actors int    `json:"actors,omitempty"`
+	// Operation is an ID that the entries of one action at several nodes share, such as those of a backup.
+	Operation string `json:"operation,omitempty"`
 	// Omitted counts the rejections before this entry that were not recorded.
 	Omitted int `json:"omitted,omitempty"`
 }
@@ -217,7 +219,7 @@ func (a *AuditLog) Record(e Entry) {
 		}
 		e.Omitted, a.omitted = a.omitted, 0
 	}
-	for _, text := range []*string{&e.Identity, &e.Address, &e.Action, &e.Target, &e.Cause} {
+	for _, text := range []*string{&e.Identity, &e.Address, &e.Action, &e.Target, &e.Cause, &e.Operation} {
 		*text = short(*text)
 	}
 	a.remember(e)

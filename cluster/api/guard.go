@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -18,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -148,6 +150,7 @@ func (g *guard) recorded(
 		h.ServeHTTP(w, r)
 		return
 	}
+	r = inOperation(r)
 	recorded := &recordedStatus{ResponseWriter: w}
 	defer func() {
 		result := access.ResultOK
@@ -161,7 +164,22 @@ func (g *guard) recorded(
 
 // audit writes an entry to the audit log. cause is for the operator.
 func (g *guard) audit(r *http.Request, identity, action, target, result, cause string) {
-	g.log.Record(access.Entry{Identity: identity, Address: r.RemoteAddr, Action: action, Target: target, Result: result, Cause: cause})
+	g.log.Record(access.Entry{
+		Identity: identity, Address: r.RemoteAddr, Action: action, Target: target, Result: result, Cause: cause,
+		Operation: nodehttp.OperationOf(r.Context()),
+	})
+}
+
+// inOperation puts the operation of a request into its context. A fault starts one, because this node passes it on to others.
+func inOperation(r *http.Request) *http.Request {
+	id := r.Header.Get(apitypes.HeaderOperation)
+	if id == "" && strings.HasPrefix(r.URL.Path, httpio.ChaosNodesPath) {
+		id = rand.Text()
+	}
+	if id == "" {
+		return r
+	}
+	return r.WithContext(nodehttp.WithOperation(r.Context(), id))
 }
 
 // authenticate returns the client of a request. The error is for the operator.

@@ -283,7 +283,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		Engine: cfg.Engine, Access: s.access, Callers: p.callers, SeesDetails: s.guard.seesDetails, Timeout: statusTimeout,
 	}
 	s.router.members = &admin.Members{Engine: cfg.Engine, Status: status, Names: p.names, Timeout: callTimeout}
-	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Names: p.names}
+	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Status: status, Names: p.names}
 	purger, _ := cfg.Engine.(admin.Purger)
 	for _, subject := range []interface{ Endpoints() httpio.Endpoints }{
 		status, s.access, s.events, s.router.chaos,

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -177,6 +178,9 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 		if state.Kind == apitypes.OpenRestore { // the masters would refuse without a reason
 			return fmt.Errorf("%s; see 'ringmaster status'", state.Text)
 		}
+	}
+	if nodehttp.OperationOf(ctx) == "" {
+		ctx = nodehttp.WithOperation(ctx, randomID())
 	}
 	begin := time.Now()
 	wanted := 0

@@ -59,7 +59,7 @@ func TestJudge(t *testing.T) {
 		"a node failed": {func(s *apitypes.Status) {
 			fail(s, "n3", 2)
 			s.Partitions[2].Master = "n1"
-		}, apitypes.Degraded, 0, "none", "n3 (n3:7420) is failed", "restart n3"},
+		}, apitypes.Degraded, 0, "none", "n3 (n3:7420) has failed", "restart n3"},
 		"a node was stopped": {func(s *apitypes.Status) {
 			fail(s, "n3", 2)
 			s.Members[2].State, s.Partitions[2].Master = "left", "n1"
@@ -75,6 +75,9 @@ func TestJudge(t *testing.T) {
 			fail(s, "n2", 1)
 			fail(s, "n3", 2)
 		}, apitypes.Unavailable, -1, "none", "2 of 2 partitions have no master", "restart n2 and n3"},
+		"two nodes are unreachable": {func(s *apitypes.Status) {
+			s.Members[1].Linked, s.Members[2].Linked, s.Health = false, false, nil
+		}, apitypes.Unavailable, -1, "none", "n3 (n3:7420) is unreachable", "check that n2 and n3 are running"},
 		"the system partition has no master": {
 			func(s *apitypes.Status) { s.Partitions[0].Role, s.Partitions[0].Master = apitypes.RoleSlave, "" },
 			apitypes.Degraded, 1, "any 1 node", "the system partition has no master", "",

@@ -8,7 +8,11 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
+
+// stateVerbs describe the states of members whose names don't fit after "is".
+var stateVerbs = map[string]string{"left": "is stopped", "failed": "has failed"}
 
 // setVerdict counts partitions and sets the verdict.
 func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
@@ -42,10 +46,8 @@ func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
 		c.Word = apitypes.Healthy
 	}
 	for _, m := range c.Members {
-		if m.State == "left" {
-			c.Reasons = append(c.Reasons, fmt.Sprintf("%s (%s) is stopped", m.Name, m.APIAddress))
-		} else if m.State != "alive" {
-			c.Reasons = append(c.Reasons, fmt.Sprintf("%s (%s) is %s", m.Name, m.APIAddress, m.State))
+		if m.State != "alive" {
+			c.Reasons = append(c.Reasons, fmt.Sprintf("%s (%s) %s", m.Name, m.APIAddress, cmp.Or(stateVerbs[m.State], "is "+m.State)))
 		}
 	}
 	for i := range c.Missing {
@@ -267,11 +269,15 @@ func (c *ClusterStatus) fixes() []string {
 	case 1:
 		lines = append(lines, fmt.Sprintf("restart %s with its data directory", gone[0]))
 	default:
-		lines = append(lines, fmt.Sprintf("restart %s with their data directories", strings.Join(gone, " and ")))
+		lines = append(lines, fmt.Sprintf("restart %s with their data directories", english.List(gone, len(gone))))
 	}
-	if len(cut) > 0 {
-		lines = append(lines,
-			fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
+	switch len(cut) {
+	case 0:
+	case 1:
+		lines = append(lines, fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", cut[0]))
+	default:
+		lines = append(lines, fmt.Sprintf("check that %s are running and that other nodes can reach their --peer-listen ports",
+			english.List(cut, len(cut))))
 	}
 	switch {
 	case c.NodesUp == c.Nodes || !slices.ContainsFunc(c.Partitions, func(p Partition) bool { return p.State == StateNoMajority }):

@@ -29,6 +29,7 @@ type collector struct {
 	asking  sync.WaitGroup
 	members map[string]*member
 	traffic traffic
+	owner   ownerReports
 	// waited is how long the last snapshot waited for other nodes.
 	waited   time.Duration
 	failover tracker
@@ -83,6 +84,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	}
 	c.markSilent(own, reports)
 	merged := operator.Merge(own, views)
+	c.owner.addTo(merged)
 
 	reports[own.NodeID] = c.cfg.report(own)
 	c.revisions = map[string]uint64{}
@@ -92,7 +94,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	c.traffic.add(reports, now)
 	c.health = settled(c.health, healthOf(merged), &c.lowSince, now)
 	p := &Snapshot{
-		Time: now.UTC().Truncate(time.Millisecond), Cluster: clusterOf(own, merged, c.cfg.Chaos), Health: c.health,
+		Time: now.UTC().Truncate(time.Millisecond), Cluster: clusterOf(own, merged, c.cfg), Health: c.health,
 		Members: c.membersOf(merged, reports), Load: c.traffic.load(now),
 		Methods: c.traffic.methods(merged, now), Failing: failingOf(views), Contended: apitypes.MostContended(views),
 	}
@@ -229,9 +231,18 @@ func (mem *member) reportedBefore(t time.Time) bool {
 }
 
 func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string]*apitypes.NodeReport) []Member {
-	masters := map[string]int{}
+	masters, system := map[string]int{}, map[string]int{}
 	for i := range merged.Partitions {
-		masters[merged.Partitions[i].Master]++
+		p := &merged.Partitions[i]
+		if p.ID != 0 {
+			masters[p.Master]++
+			continue
+		}
+		for _, r := range p.Replicas {
+			if !r.Arriving {
+				system[r.Node] = 1
+			}
+		}
 	}
 	list := make([]Member, 0, len(merged.Members))
 	for i := range merged.Members {
@@ -241,7 +252,7 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 			Since: m.Since.UTC().Truncate(time.Millisecond), Standing: m.Standing,
 			StandingSince: m.StandingSince, StandingReason: m.StandingReason, APIAddress: m.APIAddress, Version: m.Version,
 			RTTMillis: activity.ThreeDigits(m.RTTMillis),
-			Masters:   masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
+			Masters:   masters[m.Name], Copies: max(m.Copies-system[m.Name], 0), Arriving: m.Arriving, Leaving: m.Leaving,
 		}
 		if r := reports[m.NodeID]; r != nil {
 			out.Answers = true

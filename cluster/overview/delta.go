@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"reflect"
 	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // deltaTo returns what changed from one state to the next one.
@@ -25,7 +27,7 @@ func (s *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 		d.Failing = next.Failing
 	}
 	if !slices.Equal(s.Contended, next.Contended) {
-		d.Contended = next.Contended
+		d.Contended = append([]apitypes.ContendedActor{}, next.Contended...) // nil would mean no change
 	}
 	if !slices.Equal(s.Rates, next.Rates) {
 		d.Rates = next.Rates

@@ -45,6 +45,8 @@ type Config struct {
 	LastLoss func() (node string, at time.Time)
 	// Others carries requests to other nodes.
 	Others api.Peers
+	// Own decodes the JSON at a path of this node's API. Nil: the state lacks what only the ring owner knows.
+	Own func(ctx context.Context, path string, into any) error
 	// Chaos means that faults can be injected into this node.
 	Chaos  bool
 	Logger *slog.Logger
@@ -238,6 +240,9 @@ func (f *Feed) follow() {
 	defer cancel()
 	following.Go(func() { f.followRingEvents(ctx) })
 	following.Go(func() { f.followHistory(ctx) })
+	if f.cfg.Own != nil {
+		following.Go(func() { f.collector.owner.follow(ctx, f.cfg.Own) })
+	}
 	for !f.abandoned() {
 		began := time.Now()
 		f.update(ctx, began)

@@ -22,16 +22,18 @@ func (t *traffic) slowestLists() []apitypes.ListFigures {
 	seconds := map[methodName]apitypes.Histogram{}
 	for _, n := range t.nodes {
 		for name, c := range statsOf(n.report) {
-			if !name.isList() {
+			all := activity.CountsOf(c)
+			// A mistyped filter says nothing about the cluster: no list has run.
+			ran := all.Total() - c.Results["invalid"]
+			if !name.isList() || ran == 0 {
 				continue
 			}
 			if counts[name] == nil {
 				counts[name] = &apitypes.ListFigures{Kind: name.kind, Index: name.method, Questions: name.source == sourceQuestion}
 			}
 			l := counts[name]
-			all := activity.CountsOf(c)
-			l.Count += all.Total()
-			l.Failed += all.Total() - all.OK
+			l.Count += ran
+			l.Failed += ran - all.OK
 			if n.seconds > 0 {
 				l.PerSec += float64(n.calls[name].Total()) / n.seconds
 			}

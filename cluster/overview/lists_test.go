@@ -40,3 +40,15 @@ func TestSlowestListsComeFirst(t *testing.T) {
 		t.Errorf("got %+v\nwant %+v", tr.lists, want)
 	}
 }
+
+func TestMistypedFiltersAreNoLists(t *testing.T) {
+	tr := traffic{nodes: map[string]*nodeTraffic{}}
+	tr.add(map[string]*apitypes.NodeReport{"n1": {Status: &apitypes.Status{}, Lists: []apitypes.CallStats{
+		{Kind: "room", Method: "(unknown)", Results: map[string]uint64{"invalid": 3}},
+		{Kind: "user", Method: "(unknown)", Results: map[string]uint64{"invalid": 3, "unavailable": 1}},
+	}}}, time.Unix(1000, 0))
+	want := []apitypes.ListFigures{{Kind: "user", Index: "(unknown)", Count: 1, Failed: 1}}
+	if got := tr.slowestLists(); !slices.Equal(got, want) {
+		t.Errorf("got %+v\nwant %+v", got, want)
+	}
+}

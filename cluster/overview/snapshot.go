@@ -41,6 +41,8 @@ type Cluster struct {
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id"`
 	Version   string `json:"version"`
+	// Secure means that the nodes' ports for clients have TLS.
+	Secure bool `json:"secure"`
 	// Chaos means that faults can be injected.
 	Chaos             bool   `json:"chaos"`
 	Epoch             uint64 `json:"epoch"`
@@ -54,19 +56,21 @@ type Health struct {
 	apitypes.Verdict
 
 	// Headline sums up the members and partitions.
-	Headline     string               `json:"headline"`
-	NodesUp      int                  `json:"nodes_up"`
-	Nodes        int                  `json:"nodes"`
-	WithMaster   int                  `json:"with_master"`
-	FullyCopied  int                  `json:"fully_copied"`
-	MovesRunning int                  `json:"moves_running"`
-	OpenStates   []apitypes.OpenState `json:"open_states"`
-	Alerts       []apitypes.Alert     `json:"alerts,omitempty"`
+	Headline     string                 `json:"headline"`
+	NodesUp      int                    `json:"nodes_up"`
+	Nodes        int                    `json:"nodes"`
+	WithMaster   int                    `json:"with_master"`
+	FullyCopied  int                    `json:"fully_copied"`
+	MovesRunning int                    `json:"moves_running"`
+	OpenStates   []apitypes.OpenState   `json:"open_states"`
+	Alerts       []apitypes.Alert       `json:"alerts,omitempty"`
+	Findings     []operator.Finding     `json:"findings,omitempty"`
+	Locked       *apitypes.LockedActors `json:"locked,omitempty"`
 	// Backup is nil without a backup schedule, and if the ring owner did not answer.
 	Backup *apitypes.BackupStatus `json:"backup,omitempty"`
 }
 
-// Member is a member of the cluster.
+// Member is a member of the cluster. Like the counts of Health, its Masters and Copies leave out the system partition.
 type Member struct {
 	Name   string `json:"name"`
 	NodeID string `json:"node_id"`
@@ -188,9 +192,10 @@ type Failover struct {
 	Done           bool  `json:"done"`
 }
 
-func clusterOf(status *apitypes.Status, c *operator.ClusterStatus, chaos bool) *Cluster {
+func clusterOf(status *apitypes.Status, c *operator.ClusterStatus, cfg *Config) *Cluster {
 	return &Cluster{
-		Node: status.Name, NodeID: status.NodeID, ClusterID: status.ClusterID, Version: status.Version, Chaos: chaos,
+		Node: status.Name, NodeID: status.NodeID, ClusterID: status.ClusterID, Version: status.Version,
+		Chaos: cfg.Chaos, Secure: cfg.Others.Secure,
 		Epoch: c.Epoch, PartitionCount: c.PartitionCount, ReplicationFactor: c.ReplicationFactor, RingOwner: c.RingOwner,
 	}
 }
@@ -199,6 +204,7 @@ func healthOf(c *operator.ClusterStatus) *Health {
 	h := &Health{
 		Verdict: c.Verdict, Headline: c.Headline(), NodesUp: c.NodesUp, Nodes: c.Nodes, WithMaster: c.WithMaster,
 		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates, Alerts: c.Alerts, Backup: c.Backup,
+		Findings: c.Findings(), Locked: c.Locked,
 	}
 	h.Reasons = append([]string{}, h.Reasons...)
 	h.Fixes = append([]string{}, h.Fixes...)
@@ -249,7 +255,9 @@ func settled(before, next *Health, since *time.Time, now time.Time) *Health {
 	if now.Sub(*since) >= settleTime {
 		return next
 	}
-	return before
+	held := *next
+	held.Verdict = before.Verdict
+	return &held
 }
 
 // settleTime is how long a lower tolerance of a healthy cluster has to last.

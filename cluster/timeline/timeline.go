@@ -11,7 +11,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -72,19 +71,8 @@ func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events [
 	if !q.Actions {
 		return events, missing
 	}
-	for _, report := range reports {
-		for i := range report.Actions {
-			if report.Actions[i].Repair != "" {
-				continue
-			}
-			e := actionEvent(&report.Actions[i])
-			if name, _, _ := strings.Cut(report.Actions[i].Target, " "); name == own.Node || others[name] != "" {
-				e.Node = name
-			}
-			events = append(events, e)
-		}
-	}
-	return events, missing
+	isMember := func(name string) bool { return name == own.Node || others[name] != "" }
+	return append(events, actionEvents(reports, isMember)...), missing
 }
 
 // ask requests the reports of the other members.

@@ -48,7 +48,7 @@ type ListFigures struct {
 	// Questions means that the figures describe the questions of Go clients to single groups, instead of whole lists.
 	Questions bool   `json:"questions,omitempty"`
 	Count     uint64 `json:"count"`
-	// Failed counts all results but success.
+	// Failed counts all results but success. Like Count, it leaves out invalid requests.
 	Failed    uint64  `json:"failed"`
 	PerSec    float64 `json:"per_s"`
 	P50Millis float64 `json:"p50_ms"`

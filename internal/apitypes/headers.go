@@ -18,6 +18,10 @@ const (
 	// HeaderForwarded marks a forwarded request with the name of the node that must answer it. Nodes do
 	// not forward it again, so no request loops.
 	HeaderForwarded = "Ringmaster-Passed-On-To"
+	// HeaderOperation has an ID that the requests of one administrative action to several nodes share, so that the history
+	// shows the action once. That of a scheduled backup begins with ScheduledOperation.
+	HeaderOperation    = "Ringmaster-Operation"
+	ScheduledOperation = "scheduled-"
 	// HeaderOrigin and HeaderFetchSite identify the web page that sent a request.
 	HeaderOrigin    = "Origin"
 	HeaderFetchSite = "Sec-Fetch-Site"

@@ -27,6 +27,8 @@ type Problem struct {
 	Missing []string `json:"missing,omitempty"`
 	// RetryAfterMillis is how long to wait before another attempt.
 	RetryAfterMillis int64 `json:"retry_after_ms,omitempty"`
+	// Sends are the undelivered sends of an actor that was not found.
+	Sends []SendView `json:"sends,omitempty"`
 	// LastReply is the newest reply of the query, with the code "condition_not_met".
 	LastReply json.RawMessage `json:"last_reply,omitempty"`
 	// Run is the JSON form of the run's runpb.Info, with the code "run_failed".

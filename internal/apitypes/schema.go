@@ -22,13 +22,15 @@ type SchemaView struct {
 	Enums    map[string][]string      `json:"enums"`
 }
 
-// SchemaMethod describes a method. Request and Reply are names in Messages.
+// SchemaMethod describes a method. Request and Reply are names in Messages, or of well-known types.
 type SchemaMethod struct {
 	Name     string `json:"name"`
 	Query    bool   `json:"query"`
 	Internal bool   `json:"internal,omitempty"`
 	Request  string `json:"request"`
 	Reply    string `json:"reply"`
+	// RequestWellKnown is set if the request is one of protobuf's own types; see SchemaField.WellKnown.
+	RequestWellKnown string `json:"request_well_known,omitempty"`
 	// GoRequest is the Go type of the request, such as "counterpb.AddRequest".
 	GoRequest string `json:"go_request"`
 }
@@ -71,7 +73,7 @@ func Schema(b *actors.Behavior) *SchemaView {
 	for _, m := range b.Methods() {
 		v.Methods = append(v.Methods, SchemaMethod{
 			Name: m.Name, Query: m.Query, Internal: m.Internal, Request: v.add(m.Request.Descriptor()), Reply: v.add(m.Reply.Descriptor()),
-			GoRequest: goType(m.Request.New().Interface()),
+			GoRequest: goType(m.Request.New().Interface()), RequestWellKnown: wellKnown(m.Request.Descriptor()),
 		})
 	}
 	return v

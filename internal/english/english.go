@@ -35,3 +35,14 @@ func List(items []string, most int) string {
 
 // Nodes is [List] for the names of nodes.
 func Nodes(names []string) string { return List(names, 4) }
+
+// Thousands formats a number in groups of three digits.
+func Thousands(n int64) string {
+	text := fmt.Sprint(n)
+	var parts []string
+	for len(text) > 3 {
+		parts = append([]string{text[len(text)-3:]}, parts...)
+		text = text[:len(text)-3]
+	}
+	return strings.Join(append([]string{text}, parts...), " ")
+}

@@ -97,6 +97,9 @@ func (c Client) open(ctx context.Context, r Request) (*http.Response, error) {
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
 	}
+	if id := OperationOf(ctx); id != "" {
+		request.Header.Set(apitypes.HeaderOperation, id)
+	}
 	response, err := c.Do(request)
 	if err != nil {
 		return nil, &NoAnswerError{err}

@@ -8,7 +8,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -73,7 +75,7 @@ func (a *attempt) write(ctx context.Context, source *writer) (*messages.BackupMa
 		Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS(), Transport: a.cfg.NewTransport(), Program: self.GetVersion(),
 	})
 	defer o.Close()
-	return o.Backup(ctx, operator.BackupConfig{
+	return o.Backup(nodehttp.WithOperation(ctx, apitypes.ScheduledOperation+a.Name), operator.BackupConfig{
 		Path: backups.Join(a.Location, a.Name), Recipients: a.schedule.Recipients, Rate: a.schedule.Rate, Verify: true,
 		// Retries are the schedule's, which backs off.
 		Attempts: 1,

@@ -43,7 +43,7 @@ engine after failures.`,
 					return nil, err
 				}
 				o := &overview{merged}
-				o.askOwner(ctx, c)
+				o.AddOwner(operator.AskOwner(ctx, c.Decode))
 				if o.unavailable() == nil { // finding runs needs every partition
 					for _, a := range (nodeapi.RunReader{Nodes: c}).Alerts(ctx) {
 						o.Alerts = append(o.Alerts, a.WithExample())
@@ -100,22 +100,14 @@ func (o *overview) text(p *term.Page) {
 	}
 	p.Linef("%s  %s   epoch %d", verdict, o.Headline(), o.Epoch)
 	o.membersText(p)
-	o.clocksText(p)
-	o.missingText(p)
-	o.movesText(p)
-	for _, line := range slices.Concat(o.Cuts(), o.Unserved) {
-		p.Linef("  %s", line)
-	}
-	o.openStatesText(p)
-	// No replica of a lost partition will return or answer; its alert has the fix.
-	if o.CanLose < 0 && o.WithMaster < o.PartitionCount && !o.hasAlert("partitions_lost") {
-		p.Linef("  calls to partitions without a master fail until a majority of their replicas is up")
-		p.Linef("  stale reads may still work: ringmaster call KIND/KEY QUERY --max-lag 1h")
-	} else {
+	findings := findingsPrinter{p, o.Findings()}
+	findings.except(operator.TopicZones, operator.TopicCertificate, operator.TopicAccess, operator.TopicUpgrade,
+		operator.TopicHandlers, operator.TopicTasks)
+	if !findings.has(operator.TopicOutage) {
 		p.Linef("  failure tolerance: %s", o.FailureTolerance)
 	}
 	o.releasesText(p)
-	zonesText(p, o.Zones)
+	findings.of(operator.TopicZones)
 	o.backupText(p)
 	for _, fix := range o.Fixes {
 		if !slices.ContainsFunc(o.Alerts, func(a apitypes.Alert) bool { return a.Fix == fix }) {
@@ -131,20 +123,11 @@ func (o *overview) text(p *term.Page) {
 	if o.Locked != nil {
 		p.LockedActors(o.Locked, lockedShown)
 	}
-	for _, warning := range o.CertificateWarnings {
-		p.Wrapped("  ", "  ", warning)
-	}
-	for _, problem := range o.AccessProblems {
-		p.Wrapped("  access: ", "  ", problem)
-	}
-	if o.Upgrade != "" {
-		p.Wrapped("  ", "  ", o.Upgrade)
-	}
+	findings.of(operator.TopicCertificate, operator.TopicAccess, operator.TopicUpgrade)
 	for _, c := range o.Contended[:min(len(o.Contended), contendedShown)] {
 		p.Data("  " + term.ContendedActor(c))
 	}
-	o.handlersText(p)
-	o.tasksText(p)
+	findings.of(operator.TopicHandlers, operator.TopicTasks)
 	for _, t := range o.Troubled {
 		p.Linef("  %s", term.FailingActor(&t))
 	}
@@ -182,80 +165,6 @@ func (o *overview) backupText(p *term.Page) {
 	}
 	if a.Problem != "" && !o.hasAlert("archive_gap") && !o.hasAlert("archive_behind") {
 		p.Wrapped("    ", "    ", "the last upload failed on "+a.Problem)
-	}
-}
-
-// tasksText counts the tasks, if there are any.
-func (o *overview) tasksText(p *term.Page) {
-	t := &o.Tasks
-	if t.Total() == 0 {
-		return
-	}
-	rare := ""
-	if t.Finishing > 0 {
-		rare = fmt.Sprintf(", %d finishing on a former master", t.Finishing)
-	}
-	if t.Stuck > 0 {
-		rare += fmt.Sprintf(", %d stuck", t.Stuck)
-	}
-	p.Linef("  tasks: %d running, %d waiting, %d retrying%s; see 'ringmaster tasks'", t.Running, t.Waiting, t.Retrying, rare)
-}
-
-// handlersText names slow handlers. They run on workers, see docs/concepts/state.md.
-func (o *overview) handlersText(p *term.Page) {
-	var slow []string
-	for _, h := range o.Handlers {
-		// On a busy machine, a few turns of any handler can look slow.
-		isSlow := h.MeanMillis >= slowHandlerMillis && h.MeanMillis*float64(h.Turns) >= slowHandlerTotalMillis
-		if len(slow) < 3 && (isSlow || (o.Workers.Waiting > 0 && h.MeanMillis >= 0.1)) {
-			slow = append(slow, fmt.Sprintf("%s.%s (%.1f ms)", h.Kind, h.Method, h.MeanMillis))
-		}
-	}
-	if len(slow) > 0 {
-		p.Linef("  slow handlers, mean time: %s", strings.Join(slow, ", "))
-	}
-	switch w := o.Workers; {
-	case w.Waiting > 0:
-		p.Linef("  workers: %d in use, %s waiting, mean wait %.1f ms", w.Busy, term.Quantity(w.Waiting, "actor"), w.WaitMillis)
-	case w.Busy > 0 && len(slow) > 0:
-		p.Linef("  workers: %d in use, no actor waiting", w.Busy)
-	}
-}
-
-// slowHandlerMillis and slowHandlerTotalMillis are the mean and total times from which status names a handler while no actor waits.
-const slowHandlerMillis, slowHandlerTotalMillis = 5, 1000
-
-// ownerTimeout limits how long status waits for the ring owner. Status works without the owner's answer.
-const ownerTimeout = time.Second
-
-// askOwner adds information of the ring owner, if it answers.
-func (o *overview) askOwner(ctx context.Context, c *nodeapi.Client) {
-	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
-	defer cancel()
-	if u, err := nodeapi.Get[apitypes.UpgradeView](ctx, c, apitypes.UpgradePath); err == nil && u.State != apitypes.UpgradeNone {
-		o.Upgrade = u.Message
-	}
-	r, err := nodeapi.Get[apitypes.RebalanceView](ctx, c, "/v1/rebalance")
-	if err != nil {
-		return
-	}
-	o.Rebalance, o.Problems = r.Mode, r.Problems
-	o.MovesUnderWay, o.MovesToCome = 0, 0
-	for i := range r.Moves {
-		if r.Moves[i].Since.IsZero() {
-			o.MovesToCome++
-		} else {
-			o.MovesUnderWay++
-		}
-	}
-	if o.MovesToCome > 0 {
-		o.Waits = r.Waits // only pending moves can be blocked
-	}
-	if r.Mode != apitypes.RebalanceManual || r.Approved != nil {
-		return
-	}
-	if plan, err := nodeapi.Get[apitypes.PlanView](ctx, c, "/v1/rebalance/plan"); err == nil {
-		o.MovesProposed = plan.Moving
 	}
 }
 
@@ -302,75 +211,9 @@ func (o *overview) left(m *apitypes.MemberStatus) string {
 	return ""
 }
 
-// missingText lists the partitions that lack replicas, with the reason and the next step.
-func (o *overview) missingText(p *term.Page) {
-	for i := range o.Missing {
-		p.Either("  ", o.Missing[i].String(), o.Missing[i].Then)
-	}
-}
-
-// movesText prints moves, problems and hot partitions.
-func (o *overview) movesText(p *term.Page) {
-	warn := func(text string) { p.Linef("  %s", p.Paint(term.Yellow, text)) }
-	if o.MovesUnderWay+o.MovesToCome > 0 {
-		p.Linef("  %s running, %d pending", term.Quantity(o.MovesUnderWay, "move"), o.MovesToCome)
-	}
-	if o.MovesProposed > 0 {
-		warn(term.Quantity(o.MovesProposed, "move") + " would balance the cluster; review with: ringmaster rebalance plan")
-	} else if o.Waits != "" {
-		warn("moves blocked: " + o.Waits)
-	}
-	// Alerts name the stalled ones.
-	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining),
-		func(n apitypes.JoiningNode) bool { return n.Stalled })) {
-		p.Wrapped("  ", "    ", line)
-	}
-	for _, problem := range o.Problems {
-		warn("problem: " + problem)
-	}
-	for _, name := range o.StillRun {
-		p.Linef("  %s is no longer a member; you can stop it", name)
-	}
-	for _, h := range o.Hot {
-		p.Linef("  hot partition: %d on %s, %s calls/s, %.0f times the mean", h.ID, h.Master, term.Thousands(int64(h.CallsPerSec)), h.Times)
-	}
-}
-
 // overview shows the status of a cluster.
 type overview struct{ *operator.ClusterStatus }
 
 func merge(first *apitypes.Status, views map[string]*apitypes.Status) *overview {
 	return &overview{operator.Merge(first, views)}
-}
-
-// clocksText lists the members whose clocks differ.
-func (o *overview) clocksText(p *term.Page) {
-	for i := range o.Members {
-		if text := o.Members[i].ClockText(); text != "" {
-			p.Linef("  %s  %s: %s of the others; timers may fire early or late. Sync it with NTP",
-				o.Members[i].Name, o.Members[i].APIAddress, text)
-		}
-	}
-}
-
-// nodeStateEnds says what the commands do that end a state of a node.
-var nodeStateEnds = map[string]string{
-	apitypes.OpenDrained: "end the drain of ", apitypes.OpenLeaving: "keep ", apitypes.OpenQuarantined: "end the quarantine of ",
-}
-
-// openStatesText lists the states that persist until a command ends them, with that
-// command. The list of members already describes the states of nodes.
-func (o *overview) openStatesText(p *term.Page) {
-	for _, s := range o.OpenStates {
-		commands := strings.Join(s.EndedBy, "  or  ")
-		if end := nodeStateEnds[s.Kind]; end != "" {
-			p.Either("  ", "to "+end+s.Node+": "+commands, "")
-			continue
-		}
-		since := ""
-		if !s.Since.IsZero() {
-			since = " (for " + term.Ago(s.Since) + ")"
-		}
-		p.Either("  ", s.Text+since, "end it with: "+commands)
-	}
 }

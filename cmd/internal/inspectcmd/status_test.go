@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -57,7 +58,7 @@ func TestOneDelayedTurnMakesNoSlowHandler(t *testing.T) {
 		{Kind: "cart", Method: "Get", Turns: 1e6, MeanMillis: 1},
 	}
 	p := new(term.Terminal).Page()
-	look(views).handlersText(p)
+	findingsPrinter{p, look(views).Findings()}.of(operator.TopicHandlers)
 	const want = "  slow handlers, mean time: report.Build (2000.0 ms), cart.Price (6.0 ms)\n"
 	if got := p.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -3,6 +3,7 @@ package inspectcmd
 import (
 	"testing"
 
+	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -17,7 +18,7 @@ func TestZonesText(t *testing.T) {
 		"  zones: none of a, b may fail\n":              {{Name: "a"}, {Name: "b"}},
 	} {
 		p := new(term.Terminal).Page()
-		zonesText(p, zones)
+		findingsPrinter{p, (&operator.ClusterStatus{Zones: zones}).Findings()}.of(operator.TopicZones)
 		if got := p.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

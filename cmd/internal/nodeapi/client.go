@@ -134,6 +134,15 @@ func Get[V any](ctx context.Context, c *Client, path string) (V, error) {
 	return Ask[V](ctx, c, http.MethodGet, path, nil)
 }
 
+// Decode is [Get] for a view of any type.
+func (c *Client) Decode(ctx context.Context, path string, into any) error {
+	text, err := Get[json.RawMessage](ctx, c, path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
 // Ask sends a request whose response is a view.
 func Ask[V any](ctx context.Context, c *Client, method, path string, headers map[string]string) (V, error) {
 	return sendTo[V](ctx, c, method, path, "", headers)

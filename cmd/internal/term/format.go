@@ -20,15 +20,7 @@ func Quantity(n int, one string) string {
 }
 
 // Thousands formats a number in groups of three digits.
-func Thousands(n int64) string {
-	text := fmt.Sprint(n)
-	var parts []string
-	for len(text) > 3 {
-		parts = append([]string{text[len(text)-3:]}, parts...)
-		text = text[:len(text)-3]
-	}
-	return strings.Join(append([]string{text}, parts...), " ")
-}
+func Thousands(n int64) string { return english.Thousands(n) }
 
 // Size formats a number of bytes, such as 1.5 MiB.
 func Size(bytes uint64) string {

@@ -66,9 +66,10 @@ func (r *Reader) inspect(pt *apply.Partition, ask *messages.ReadActor, anywhere 
 	case locked != nil:
 		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
 			"%s does not exist yet; it is locked by a transaction that waits for partition %d", id, locked.GetPartition())}
+	case sends.GetTotal() > 0 && ask.GetRelated(): // an error can't carry the sends, so the asking node makes it
+		return &messages.ActorState{Sends: sends}, nil
 	case sends.GetTotal() > 0:
-		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
-			"%s has no state, but undelivered sends (%d); 'ringmaster failing' lists those that fail", id, sends.GetTotal())}
+		err = &actors.Error{Code: actors.CodeNotFound, Message: protocol.OnlySendsText(id.String(), sends.GetTotal())}
 	}
 	return state, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,8 +39,9 @@ type Chaos struct {
 	Local      http.Handler
 	NodeFaults NodeFaults
 	// Table returns this node's view of the ring's table.
-	Table func() *messages.Table
-	Names *httpio.Names
+	Table  func() *messages.Table
+	Status *Status
+	Names  *httpio.Names
 }
 
 // Endpoints returns the fixed paths of fault injection.
@@ -112,7 +114,7 @@ func (c *Chaos) inject(r *http.Request, name, fault string) (any, *httpio.Proble
 		return nil, p
 	}
 	name = member.GetName()
-	consequences := describeFault(name, fault, duration, delay)
+	consequences := describeFault(outlookOf(r.Context(), c.Status, c.Table(), member), fault, duration, delay)
 	parameters := "for=" + shortDuration(duration)
 	if values.Has("delay") {
 		parameters += "&delay=" + shortDuration(delay)
@@ -142,23 +144,29 @@ func ownURL(r *http.Request) string {
 	return own.String()
 }
 
-func describeFault(name, fault string, duration, delay time.Duration) string {
+func describeFault(o *outlook, fault string, duration, delay time.Duration) string {
+	name := o.member.GetName()
+	takeover := "Other nodes take over its masterships; until then, calls to their actors wait."
+	if lost := o.withoutMajority(); lost > 0 {
+		takeover = fmt.Sprintf("That leaves %s without a majority of replicas, so calls to their actors fail until nodes return.",
+			english.Count(lost, "partition"))
+	}
 	switch fault {
 	case apitypes.FaultStop:
-		return fmt.Sprintf(
-			"%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name,
-		)
+		return fmt.Sprintf("%s stops at once, as after kill -9. %s", name, takeover)
 	case apitypes.FaultPause:
-		return fmt.Sprintf("%s freezes for %s. Other nodes take over its masterships; until then, calls to their actors wait.",
-			name, shortDuration(duration))
+		return fmt.Sprintf("%s freezes for %s. %s", name, shortDuration(duration), takeover)
 	case apitypes.FaultIsolate:
-		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. "+
-			"The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
+		if len(o.table.GetMembers()) == 1 {
+			return name + " is the only node, so an isolation has no effect."
+		}
+		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. %s Calls through %s fail.",
+			name, shortDuration(duration), takeover, name)
 	case apitypes.FaultSlow:
 		return fmt.Sprintf("%s delays all messages to other nodes by %s, for %s. Calls to actors on it get slower.",
 			name, shortDuration(delay), shortDuration(duration))
 	}
-	return fmt.Sprintf("All injected faults of %s end. If it was stopped, it starts again.", name)
+	return "All injected faults of " + name + " end. A stopped node starts again only in a dev cluster; otherwise, start it yourself."
 }
 
 // shortDuration writes 1m instead of 1m0s.

@@ -129,24 +129,40 @@ func (ms *Members) servePreview(r *http.Request, name string, d *decision) (any,
 	if p != nil {
 		return nil, p
 	}
-	masters := ms.masterships(m)
-	view := apitypes.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
-	switch d.name {
-	case "drain":
-		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. "+
-			"Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain.",
-			english.Count(masters, "mastership"), m.GetName())
-	case "decommission":
-		view.Stake = fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. "+
+	return apitypes.StakeView{
+		Stake:   d.stake(outlookOf(r.Context(), ms.Status, table, m), ms.Engine.Route().GetMasters()),
+		Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName()),
+	}, nil
+}
+
+// stake describes what a decision would do.
+func (d *decision) stake(o *outlook, masters []string) string {
+	name := o.member.GetName()
+	move, stay := o.masterships(masters)
+	moving := fmt.Sprintf("%s gives %s to other nodes", name, english.Count(move, "mastership"))
+	const calls = " Calls to their actors wait for some milliseconds; none fails."
+	switch why := o.whyCannotLeave(); {
+	case d.name == "drain" && move == 0 && stay > 0:
+		return fmt.Sprintf("%s cannot be drained now: %s. They move once there is such a node.", name, whyStay(stay))
+	case d.name == "drain" && stay > 0:
+		return fmt.Sprintf("%s.%s But %s.", moving, calls, whyStay(stay))
+	case d.name == "drain":
+		return moving + "." + calls +
+			" Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain."
+	case d.name == "decommission" && why != "" && move > 0:
+		return fmt.Sprintf("%s cannot leave now: %s. Meanwhile, %s.", name, why, moving)
+	case d.name == "decommission" && why != "":
+		return fmt.Sprintf("%s cannot leave now: %s.", name, why)
+	case d.name == "decommission":
+		return fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. "+
 			"Then the node is removed from the cluster for good. You can cancel until then.",
-			english.Count(masters, "mastership"), english.Count(len(ring.PartitionsOn(table, m.GetNodeId())), "replica"), m.GetName())
-	case "undrain":
-		view.Stake = m.GetName() +
-			" gets its share of the masterships again, within seconds. Calls to their actors wait for some milliseconds; none fails."
-	default:
-		view.Stake = m.GetName() + " stays a member and receives replicas and masterships again."
+			english.Count(move+stay, "mastership"), english.Count(len(o.partitions()), "replica"), name)
+	case o.down[o.member.GetNodeId()]:
+		return name + " stays a member, and accepts replicas and masterships once it is reachable again."
+	case d.name == "undrain":
+		return name + " gets its share of the masterships again, within seconds." + calls
 	}
-	return view, nil
+	return name + " stays a member and receives replicas and masterships again."
 }
 
 // masterships counts the partitions that a member masters.
@@ -173,6 +189,7 @@ func (ms *Members) setMemberState(
 	if p := d.conflict(m.GetName(), before); p != nil {
 		return nil, p
 	}
+	masters := ms.Engine.Route().GetMasters()
 	reason = cmp.Or(reason, "requested by an operator")
 	change, err := ms.Engine.Stand(ctx, &messages.StandRequest{Node: m.GetNodeId(), State: d.state, Reason: reason})
 	if err != nil {
@@ -180,7 +197,7 @@ func (ms *Members) setMemberState(
 	}
 	view.Changed = before.GetState() != d.state
 	view.Epoch = change.GetEpoch()
-	view.Message = d.message(view)
+	view.Message = d.message(view, outlookOf(ctx, ms.Status, table, m), masters)
 	return view, nil
 }
 
@@ -210,7 +227,7 @@ func (d *decision) conflict(name string, current *messages.Standing) *httpio.Pro
 }
 
 // message describes what happens after a decision.
-func (d *decision) message(v *apitypes.StandView) string {
+func (d *decision) message(v *apitypes.StandView, o *outlook, masters []string) string {
 	already := ""
 	if !v.Changed {
 		already = " already"
@@ -218,14 +235,21 @@ func (d *decision) message(v *apitypes.StandView) string {
 	undo := "ringmaster node " + d.opposite + " " + ring.Quoted(v.Member)
 	switch d.name {
 	case "drain":
-		if v.Masters == 0 {
+		move, stay := o.masterships(masters)
+		switch {
+		case stay > 0:
+			return fmt.Sprintf("%s is%s being drained, but %s. To undo: %s", v.Member, already, whyStay(stay), undo)
+		case move == 0:
 			return fmt.Sprintf("%s is%s drained. To undo: %s", v.Member, already, undo)
 		}
 		return fmt.Sprintf("%s is%s being drained: its %s move to other nodes, its %s stay. To undo: %s",
-			v.Member, already, english.Count(v.Masters, "mastership"), english.Count(v.Copies, "replica"), undo)
+			v.Member, already, english.Count(move, "mastership"), english.Count(len(o.partitions()), "replica"), undo)
 	case "decommission":
+		if why := o.whyCannotLeave(); why != "" {
+			return fmt.Sprintf("%s is%s being decommissioned, but cannot leave now: %s. To undo: %s", v.Member, already, why, undo)
+		}
 		return fmt.Sprintf("%s is%s being decommissioned: its %s move to other nodes, then it is removed. To undo until then: %s",
-			v.Member, already, english.Count(v.Copies, "replica"), undo)
+			v.Member, already, english.Count(len(o.partitions()), "replica"), undo)
 	case "undrain":
 		if !v.Changed {
 			return v.Member + " was not drained"

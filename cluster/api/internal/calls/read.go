@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,8 +36,16 @@ func (a *Actors) serveRead(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
-	w.Header().Set(apitypes.HeaderVersion, strconv.FormatUint(state.GetVersion(), 10))
 	view := actorView(path.kind, id, reply.GetPartition(), state)
+	stored := view.Version > 0 || len(view.Timers)+len(view.Buckets) > 0
+	if !stored && view.SendsTotal > 0 {
+		missing := &actors.Error{Code: actors.CodeNotFound, Message: protocol.OnlySendsText(id.String(), view.SendsTotal)}
+		p := httpio.ProblemOf(missing, a.Names)
+		p.Sends = view.Sends
+		p.Write(w)
+		return
+	}
+	w.Header().Set(apitypes.HeaderVersion, strconv.FormatUint(state.GetVersion(), 10))
 	addRelated(view, state.GetRelated(), a.Callers.Of(r.Context()).Identity)
 	httpio.WriteJSON(w, http.StatusOK, view)
 }

@@ -1,8 +1,11 @@
 package dispatch
 
 import (
+	"context"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -106,6 +109,17 @@ func (m *listMetrics) stats() (list []apitypes.CallStats) {
 // ListStats returns the lists that this node has served as a whole, and the questions of Go clients' lists.
 func (ks *Kinds) ListStats() (lists, questions []apitypes.CallStats) {
 	return ks.metrics.lists.stats(), ks.metrics.listQuestions.stats()
+}
+
+type unmeasuredKey struct{}
+
+// ListContext returns the context for the lists of a request. Those that the dashboard repeats by itself get no metrics and
+// no spans. It marks them in the header Accept, which every release accepts, also from another origin.
+func ListContext(r *http.Request) context.Context {
+	if strings.HasSuffix(r.Header.Get("Accept"), ";poll=dashboard") {
+		return context.WithValue(r.Context(), unmeasuredKey{}, true)
+	}
+	return r.Context()
 }
 
 // runningList is a list, or one of its questions, in flight.

@@ -91,6 +91,9 @@ func laneOf(c *messages.Call) (key string, ok bool) {
 func (qs *Questions) List(
 	ctx context.Context, kind string, timeout time.Duration, list func(left time.Duration) (*directory.Listing, error),
 ) (*directory.Listing, error) {
+	if ctx.Value(unmeasuredKey{}) != nil {
+		return qs.Paced(ctx, kind, timeout, list)
+	}
 	running := runningList{kind: qs.metrics.lists.kind(kind), started: time.Now()}
 	running.span = qs.startListSpan(ctx, running.kind.name)
 	listing, err := qs.Paced(ctx, kind, timeout, list)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -63,7 +64,7 @@ func (h *HTTP) serveRuns(r *http.Request, wf *workflow) (any, *httpio.Problem) {
 	if p != nil {
 		return nil, p
 	}
-	page, err := h.Lists.page(r.Context(), q, limit, timeout)
+	page, err := h.Lists.page(dispatch.ListContext(r), q, limit, timeout)
 	if err != nil {
 		return nil, httpio.DetailedProblem(err, h.Names)
 	}
