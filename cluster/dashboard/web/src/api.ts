@@ -1,6 +1,6 @@
 // Requests to a node. The page starts with the node that served it. After that node fails,
 // all requests go to another member.
-import { signal } from "@preact/signals";
+import { batch, signal } from "@preact/signals";
 import type { Access, Problem } from "./types";
 
 const tokenKey = "ringmaster-token";
@@ -23,9 +23,35 @@ const stored = () => {
 };
 export const token = signal(stored());
 
+/** user changes whenever the page may no longer show what it has loaded: after a sign-in, a sign-out or a change of rights. */
+export const user = signal(0);
+const forgetters: (() => void)[] = [];
+
+/** onUserChange registers a function that drops data outside of components. Those of the pages are recreated. */
+export const onUserChange = (forget: () => void) => forgetters.push(forget);
+
+export function changeUser() {
+  batch(() => {
+    user.value++;
+    access.value = undefined;
+    for (const forget of forgetters) forget();
+  });
+}
+
+/** askForToken replaces the page with the form for a token. */
+export function askForToken(why: string) {
+  batch(() => {
+    changeUser();
+    signIn.value = why;
+  });
+}
+
+/** setToken changes the user. It throws for a text that no request could carry. */
 export function setToken(text: string) {
   // People paste tokens with their scheme and line ends.
   const clean = text.replace(/^\s*bearer\s+/i, "").replace(/\s+/g, "");
+  if (/[^!-~]/.test(clean)) throw new Error("invalid token: a token has only ASCII letters, digits and punctuation");
+  changeUser();
   token.value = clean;
   try {
     if (clean) sessionStorage.setItem(tokenKey, clean);
@@ -43,6 +69,11 @@ export class ApiError extends Error {
   ) {
     super(problem.message);
   }
+
+  /** refused means that the same request would fail again. */
+  get refused() {
+    return this.status >= 400 && this.status < 500 && ![408, 429].includes(this.status);
+  }
 }
 
 export interface Options {
@@ -52,6 +83,8 @@ export interface Options {
   signal?: AbortSignal;
   /** from replaces base. */
   from?: string;
+  /** opened is called when a successful response begins. */
+  opened?: () => void;
 }
 
 /** open sends a request and returns its successful response. */
@@ -59,6 +92,7 @@ export async function open(path: string, o: Options = {}): Promise<Response> {
   const headers: Record<string, string> = { ...o.headers };
   if (token.value) headers.Authorization = `Bearer ${token.value}`;
   const from = o.from ?? base.value;
+  const asker = user.peek();
   let response: Response;
   try {
     response = await fetch((from || prefix) + path, {
@@ -74,22 +108,35 @@ export async function open(path: string, o: Options = {}): Promise<Response> {
     if (o.signal?.aborted) throw error;
     throw new ApiError(0, { code: "unreachable", message: `${new URL(from || location.origin).host} does not answer` });
   }
-  if (response.ok) return response;
-  const problem = await problemOf(response);
-  if (response.status === 401) signIn.value = token.value ? problem.message : "";
+  const problem = response.ok ? undefined : await problemOf(response, o.method);
+  if (asker !== user.peek()) throw new ApiError(0, { code: "signed_out", message: "the user has changed since this request began" });
+  if (!problem) {
+    o.opened?.();
+    return response;
+  }
+  if (response.status === 401) askForToken(token.value ? problem.message : "");
   throw new ApiError(response.status, problem);
 }
 
-async function problemOf(response: Response): Promise<Problem> {
+/** proxyError is the code of an answer that is not from a node. */
+export const proxyError = "proxy_error";
+
+async function problemOf(response: Response, method = "GET"): Promise<Problem> {
   const text = await response.text().catch(() => "");
   try {
     const body = JSON.parse(text) as Problem;
-    if (typeof body.message === "string") return body;
+    if (typeof body.code === "string" && typeof body.message === "string") return body;
   } catch {
     // A proxy answered, not a node.
   }
-  return { code: "http", message: text.trim().slice(0, 300) || `HTTP status ${response.status}` };
+  const status = `${response.status} ${response.statusText}`.trim();
+  const detail = response.headers.get("Content-Type")?.startsWith("text/plain") && text.trim() ? `: ${text.trim().slice(0, 300)}` : "";
+  const unknown = method !== "GET" && response.status >= 500 ? ". The request may have taken effect." : "";
+  return { code: proxyError, message: `a proxy answered with the status ${status}${detail}${unknown}` };
 }
+
+/** polling marks a request that the page repeats by itself, so that the nodes don't count it among the lists of clients. */
+export const polling = { Accept: "application/json;poll=dashboard" };
 
 export async function get<T>(path: string, o: Options = {}): Promise<T> {
   return (await (await open(path, o)).json()) as T;
@@ -104,12 +151,14 @@ export const newKey = () => Array.from(crypto.getRandomValues(new Uint8Array(12)
 /** readOnly is set if the page shows a recording. */
 export const readOnly = signal(false);
 
-/** may reports whether the caller has a permission. The node has the last word. */
-export const may = (permission: string) => {
-  if (readOnly.value) return false;
-  const granted = access.value?.permissions;
-  return !granted || access.value?.mode === "open" || granted.includes(permission);
-};
+/** may reports whether the user has a permission, for a kind and its method if they are given. The node has the last word. */
+export function may(permission: string, kind?: string, method?: string): boolean {
+  const a = access.value;
+  if (readOnly.value || !a) return false;
+  if (a.mode === "open") return true;
+  const within = (list?: string[] | null, name?: string) => !list || name === undefined || list.includes(name);
+  return Boolean(a.permissions?.includes(permission)) && within(a.kinds, kind) && within(a.methods, method);
+}
 
 /** query builds the parameters of a URL and omits empty ones. */
 export function query(values: Record<string, string | number | undefined>): string {

@@ -1,9 +1,10 @@
 // The state of the cluster, kept current by one event stream.
 import { batch, computed, signal } from "@preact/signals";
-import { ApiError, access, base, get, prefix, readOnly, signIn } from "./api";
+import { ApiError, access, base, changeUser, get, onUserChange, prefix, readOnly, signIn } from "./api";
 import { time } from "./format";
-import { events } from "./sse";
-import type { About, ContendedActor, Delta, Failover, FailingActor, Health, Lab, ListFigures, Load, Member, Method, Partition, Snapshot } from "./types";
+import { Silence, type Source, events, resumed } from "./sse";
+import { announce } from "./tabs";
+import type { About, Access, ContendedActor, Delta, Failover, FailingActor, Health, Lab, ListFigures, Load, Member, Method, Partition, Snapshot } from "./types";
 
 export const about = signal<About | undefined>(undefined);
 export const health = signal<Health | undefined>(undefined);
@@ -57,10 +58,10 @@ export function apply(d: Delta, whole: boolean) {
       readOnly.value = d.lab !== undefined;
     }
     if (whole || "epoch" in d || "ring_owner" in d || "chaos" in d) {
-      const { node, node_id, cluster_id, version, chaos, epoch, partition_count, replication_factor, ring_owner } = { ...about.value, ...d } as About;
-      about.value = { node, node_id, cluster_id, version, chaos, epoch, partition_count, replication_factor, ring_owner };
+      const { node, node_id, cluster_id, version, chaos, secure, epoch, partition_count, replication_factor, ring_owner } = { ...about.value, ...d } as About;
+      about.value = { node, node_id, cluster_id, version, chaos, secure, epoch, partition_count, replication_factor, ring_owner };
     }
-    if (d.health) health.value = d.health;
+    if (whole || d.health) health.value = d.health;
     if (whole) members.value = sorted(d.members ?? []);
     else if (d.members || d.removed_members) {
       const changed = new Set(d.members?.map((m) => m.node_id));
@@ -73,22 +74,31 @@ export function apply(d: Delta, whole: boolean) {
       for (const p of d.partitions) list[p.id] = p;
       partitions.value = list;
     }
-    if (d.load) load.value = d.load;
+    if (whole || d.load) load.value = d.load;
     if (whole) loadHistory.value = d.load_history ?? [];
     else if (d.load) {
       const from = Date.parse(d.load.time) - historyMs;
       const first = loadHistory.value.findIndex((l) => Date.parse(l.time) >= from);
       loadHistory.value = first < 0 ? [d.load] : [...loadHistory.value.slice(first), d.load];
     }
-    if (d.rates) rates.value = d.rates;
-    if (d.methods) methods.value = d.methods;
+    if (whole || d.rates) rates.value = d.rates ?? [];
+    if (whole || d.methods) methods.value = d.methods ?? [];
     if (whole || d.lists) lists.value = d.lists ?? [];
     if (whole || d.contended) contended.value = d.contended ?? [];
-    if (d.failing) failing.value = d.failing;
+    if (whole || d.failing) failing.value = d.failing ?? [];
     if (whole || d.failover !== undefined) failover.value = d.failover ?? null;
     if (d.history) latest.value = d.history;
   });
 }
+
+/** forget drops all that the stream has brought. */
+function forget() {
+  batch(() => {
+    apply({}, true);
+    about.value = latest.value = undefined;
+  });
+}
+onUserChange(forget);
 
 const sorted = (list: Member[]) => list.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 
@@ -100,101 +110,85 @@ export const node = computed(() => about.value?.node ?? location.host);
 
 // The node sends at least a comment every two seconds.
 const silenceMax = 6000;
-// A page that nobody sees ends its stream after this time: browsers allow only six connections
-// to a node, over all tabs.
-const hiddenMax = 10_000;
 const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
 let restart = new AbortController();
 
 /** reconnect starts the stream again, for example after a sign-in. */
 export function reconnect(origin = base.value) {
-  base.value = origin;
+  batch(() => {
+    base.value = origin;
+    if (link.value.state === "refused") link.value = { state: "connecting" };
+  });
   restart.abort();
 }
 
 /** run keeps the stream open, on whichever node answers. */
 export async function run(): Promise<never> {
-  let last = "";
+  announce();
+  signIn.subscribe((why) => {
+    if (why === undefined) return;
+    link.value = { state: "refused", why };
+    restart.abort();
+  });
+  const source: Source = { request: (last) => resumed("/v1/dashboard/watch", base.value)(last), last: "", silenceMax };
   let failures = 0;
   for (;;) {
     restart = new AbortController();
+    const { signal } = restart;
     const from = base.value;
-    let received = false;
     try {
-      await follow(from, last, restart, (id) => {
-        last = id;
-        received = true;
-        failures = 0;
-      });
-      if (!received) throw new ApiError(0, { code: "ended", message: `${node.value} ended the stream` });
+      if (link.value.state === "refused") await new Promise((_, stop) => signal.addEventListener("abort", stop, { once: true }));
+      await follow(source, signal, () => (failures = 0));
     } catch (error) {
-      if (restart.signal.reason instanceof Hidden) {
-        await new Promise((done) => document.addEventListener("visibilitychange", done, { once: true }));
-        continue;
-      }
-      if (restart.signal.aborted && !(restart.signal.reason instanceof Silence)) {
-        last = "";
-        continue;
-      }
-      if (error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429) {
+      if (signal.aborted) source.last = "";
+      else if (error instanceof ApiError && error.refused) {
+        forget();
         link.value = { state: "refused", why: error.message, explain: error.problem.explain };
-        await new Promise((done) => restart.signal.addEventListener("abort", done, { once: true }));
-        continue;
+      } else {
+        await elsewhere(error instanceof Silence ? "stopped answering" : "does not answer", ++failures);
+        if (base.value !== from) source.last = "";
       }
-      failures++;
-      const why = restart.signal.reason instanceof Silence ? "stopped answering" : "does not answer";
-      await elsewhere(why, failures);
-      if (base.value !== from) last = "";
     }
   }
 }
 
-class Silence extends Error {}
-class Hidden extends Error {}
-
-let hidden = 0;
-document.addEventListener("visibilitychange", () => {
-  clearTimeout(hidden);
-  if (document.hidden) hidden = window.setTimeout(() => restart.abort(new Hidden()), hiddenMax);
-});
-
-/** follow reads one stream until it ends. */
-async function follow(from: string, last: string, control: AbortController, received: (id: string) => void) {
-  let timer = 0;
-  const alive = () => {
-    clearTimeout(timer);
-    timer = window.setTimeout(() => control.abort(new Silence()), silenceMax);
-  };
-  alive();
-  try {
-    const headers: Record<string, string> = last ? { "Last-Event-ID": last } : {};
-    for await (const e of events("/v1/dashboard/watch", { signal: control.signal, headers, from }, alive)) {
-      if (e.type === "problem") throw new ApiError(503, JSON.parse(e.data));
-      if (e.type !== "snapshot" && e.type !== "delta") continue;
+/** follow reads the stream until it ends. The user's rights come first, so that no page asks for what it may not have. */
+async function follow(source: Source, signal: AbortSignal, received: () => void) {
+  const rights = await rightsOfUser(signal);
+  if (access.value && JSON.stringify(rights) !== JSON.stringify(access.value)) changeUser();
+  access.value = rights;
+  if (!about.value) source.last = ""; // deltas need their snapshot
+  let first = true;
+  for await (const e of events(source, signal)) {
+    if (e.type !== "snapshot" && e.type !== "delta") continue;
+    batch(() => {
       apply(JSON.parse(e.data), e.type === "snapshot");
-      received(e.id);
-      if (link.value.state !== "live") connected(from);
-    }
-  } finally {
-    clearTimeout(timer);
+      if (first) connected();
+    });
+    first = false;
+    received();
+  }
+  if (first) throw new ApiError(0, { code: "ended", message: `${node.value} ended the stream` });
+}
+
+async function rightsOfUser(signal: AbortSignal): Promise<Access> {
+  const patience = AbortSignal.timeout(silenceMax);
+  try {
+    return await get<Access>("/v1/access", { signal: AbortSignal.any([signal, patience]) });
+  } catch (error) {
+    if (error instanceof SyntaxError || (error instanceof ApiError && error.status === 404)) return { mode: "open" }; // a lab has no such route
+    throw patience.aborted ? new Silence() : error;
   }
 }
 
-function connected(from: string) {
-  batch(() => {
-    const lost = link.value.state === "lost" ? link.value.node : moved.value?.from;
-    moved.value = from && lost ? { from: lost, to: node.value, at: moved.value?.at ?? time.now() } : undefined;
-    link.value = { state: "live" };
-    signIn.value = undefined;
-  });
-  if (lab.value) return;
-  get<NonNullable<typeof access.value>>("/v1/access").then(
-    (a) => {
-      access.value = a;
-    },
-    () => {}, // a node without roles
-  );
+/** home is the node that the page's own origin has led to. */
+let home = "";
+
+function connected() {
+  if (!base.value) home = node.value;
+  moved.value = base.value ? { from: home, to: node.value, at: moved.value?.at ?? time.now() } : undefined;
+  link.value = { state: "live" };
 }
 
 /** elsewhere chooses the node for the next attempt: the same one once more, then the others in turn. */
@@ -211,7 +205,7 @@ async function elsewhere(why: string, failures: number) {
   link.value = { state: "lost", node: lost, why, trying: next?.name ?? lost };
   if (turn !== undefined) {
     // The page's own node is reached without a cross-origin request.
-    base.value = !next || originOf(next) === location.origin ? "" : originOf(next);
+    base.value = !next || next.name === home || originOf(next) === location.origin ? "" : originOf(next);
   }
   await pause(failures < 3 ? 100 : Math.min(250 * failures, 3000));
 }

@@ -1,5 +1,7 @@
 // A form generated from protobuf messages. Its value is the message in protobuf's JSON format.
-import type { Field, Schema } from "./types";
+import { useRef } from "preact/hooks";
+import type { Field, Schema, SchemaMethod } from "./types";
+import { template } from "./workflows/template";
 
 export type Value = unknown;
 type Fields = Record<string, Value>;
@@ -25,29 +27,39 @@ function initial(f: Field, schema: Schema): Value {
   return "";
 }
 
-/** Json edits a value that has no form of its own. */
+/** Json edits a value that has no form of its own. The form can't be sent while the text is not JSON. */
 function Json({ value, set, id }: Pick<InputProps, "value" | "set" | "id">) {
+  // The text stays as it was typed, unless the value has changed in another way.
+  const typed = useRef({ text: "", value: undefined as Value });
+  if (value !== typed.current.value) typed.current = { text: value === undefined || value === "" ? "" : JSON.stringify(value), value };
   return (
     <textarea
       id={id}
       rows={2}
       spellcheck={false}
       placeholder="JSON"
-      value={typeof value === "string" ? value : value === undefined ? "" : JSON.stringify(value)}
-      onInput={(e) => {
-        const text = e.currentTarget.value;
+      value={typed.current.text}
+      onInput={({ currentTarget: area }) => {
         try {
-          set(text.trim() ? JSON.parse(text) : undefined);
+          typed.current = { text: area.value, value: area.value.trim() ? JSON.parse(area.value) : undefined };
+          area.setCustomValidity("");
+          set(typed.current.value);
         } catch {
-          set(text); // not complete yet
+          typed.current.text = area.value;
+          area.setCustomValidity("This is not valid JSON.");
         }
       }}
     />
   );
 }
 
+/** unwrapped is the field of a wrapper's value, such as that of a google.protobuf.Int32Value. Their JSON is the same. */
+const unwrapped = (f: Field): Field => ({ ...f, type: f.message?.match(/(\w+)Value$/)?.[1].toLowerCase() ?? "string", message: undefined, well_known: undefined });
+
 /** Single edits one value, without regard to repetition. */
 function Single({ schema, field: f, value, set, id }: InputProps) {
+  // A checkbox could not tell false from not set.
+  if (f.well_known === "wrapper" && unwrapped(f).type !== "bool") return <Single schema={schema} field={{ ...unwrapped(f), optional: true }} value={value} set={set} id={id} />;
   if (f.type === "bool") return <input id={id} type="checkbox" checked={value === true} onChange={(e) => set(e.currentTarget.checked || undefined)} />;
   if (f.type === "enum")
     return (
@@ -172,7 +184,7 @@ interface MessageProps {
 }
 
 /** Message has one input per field. Of the fields of a oneof, only the chosen one is shown. */
-export function Message({ schema, name, value, set, id }: MessageProps) {
+function Message({ schema, name, value, set, id }: MessageProps) {
   const fields = schema.messages[name]?.fields ?? [];
   const change = (field: string, v: Value, drop: string[] = []) => {
     const next = { ...value };
@@ -222,3 +234,16 @@ export function Message({ schema, name, value, set, id }: MessageProps) {
     </>
   );
 }
+
+/** Request edits the request of a method. One of protobuf's own types is a single value. */
+export function Request({ schema, method: m, value, set }: { schema: Schema; method: SchemaMethod; value: Value; set: (v: Value) => void }) {
+  if (m.request_well_known && m.request_well_known !== "empty") {
+    const field = { name: "value", type: "message", json: "", message: m.request, well_known: m.request_well_known };
+    return <Row schema={schema} field={field.well_known === "wrapper" ? unwrapped(field) : field} value={value} set={set} id="request.value" />;
+  }
+  if (!schema.messages[m.request]?.fields.length) return <p class="hint">This method has no parameters.</p>;
+  return <Message schema={schema} name={m.request} value={(value ?? {}) as Fields} set={set} id="request" />;
+}
+
+/** bodyOf is the JSON of a request, given the value of its form. */
+export const bodyOf = (schema: Schema, m: SchemaMethod, value: Value): Value => (value !== undefined ? value : m.request_well_known ? template(schema, m.request) : {});

@@ -2,11 +2,12 @@ import { useSignal } from "@preact/signals";
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
-import { access, base, setToken, signIn, token } from "./api";
-import { about, health, lab, link, members, moved, node, originOf, pausedWork, reconnect, run } from "./cluster";
+import { access, askForToken, base, setToken, signIn, token, user } from "./api";
+import { about, health, lab, link, members, moved, node, pausedWork, reconnect, run } from "./cluster";
+import { here } from "./commands";
 import { useUnusedPages } from "./features";
 import { LabBar } from "./lab";
-import { Ago, Command, Confirmation, Empty, Mark, Notice, Status, here } from "./parts";
+import { Ago, Command, Confirmation, Empty, Mark, Notice, Status } from "./parts";
 import { parameters, path, segments } from "./router";
 import { ActorPage } from "./pages/actor";
 import { Actors } from "./pages/actors";
@@ -117,15 +118,14 @@ function Header() {
         <span class="via">
           via <bdi>{node.value}</bdi>
         </span>
+        {!token.value && access.value?.name && <span class="via">as <bdi>{access.value.name}</bdi></span>}
         {token.value && (
           <button
             type="button"
             class="quiet"
             onClick={() => {
               setToken("");
-              access.value = undefined;
-              signIn.value = "";
-              reconnect();
+              askForToken("");
             }}
           >
             Sign out{access.value?.name ? ` ${access.value.name}` : ""}
@@ -155,7 +155,7 @@ function Banner() {
         Open it there
       </a>
       {old?.state === "alive" && (
-        <button type="button" class="quiet" onClick={() => reconnect(originOf(old) === location.origin ? "" : originOf(old))}>
+        <button type="button" class="quiet" onClick={() => reconnect("")}>
           Return to {m.from}
         </button>
       )}
@@ -192,7 +192,7 @@ function App() {
     if (visited.value) document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
     visited.value = true;
   }, [page, subject]);
-  let content = <Page />;
+  let content = <Page key={user.value} />;
   if (signIn.value !== undefined) content = <SignIn />;
   else if (l.state === "refused")
     content = (
@@ -213,7 +213,7 @@ function App() {
       <a class="skip" href="#main" onClick={(e) => { e.preventDefault(); document.querySelector<HTMLElement>("main")?.focus(); }}>
         Skip to content
       </a>
-      <Header />
+      <Header key={user.value} />
       <div role="status">
         <Banner />
       </div>

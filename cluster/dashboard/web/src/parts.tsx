@@ -2,8 +2,9 @@
 import { signal, useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { ApiError, base } from "./api";
+import { ApiError, base, onUserChange } from "./api";
 import { now } from "./cluster";
+import { credentialsHint, piecesOf } from "./commands";
 import { clock, duration, visible } from "./format";
 import { path } from "./router";
 
@@ -122,26 +123,37 @@ export const Json = ({ of, label }: { of: unknown; label: string }) => {
   );
 };
 
-/** Fix shows a recommendation. A command at its end can be copied; a quoted one is part of the sentence. */
+/** Sentence shows a text of the API, with its commands completed for this cluster. */
+export const Sentence = ({ text }: { text: string }) => (
+  <>{piecesOf(text).map((p) => (typeof p === "string" ? p : <code key={p.command} class="inline-command">{p.command}</code>))}</>
+);
+
+/** Fix shows a recommendation of the API. Its commands can be copied; a quoted one stays part of the sentence. */
 export function Fix({ text }: { text: string }) {
-  const at = text.search(/(?<!['"])\bringmaster [a-z]/);
-  if (at < 0) return <p>{text}</p>;
-  return (
-    <>
-      {at > 0 && <p>{text.slice(0, at).trim()}</p>}
-      <Command text={text.slice(at)} />
-    </>
-  );
+  const blocks: ComponentChildren[] = [];
+  let sentence: ComponentChildren[] = [];
+  const endSentence = () => {
+    if (sentence.length > 0) blocks.push(<p>{sentence}</p>);
+    sentence = [];
+  };
+  for (const p of piecesOf(text)) {
+    if (typeof p === "string") sentence.push(sentence.length > 0 ? p : p.replace(/^[.;,]\s*/, ""));
+    else if (p.quoted) sentence.push(<code class="inline-command">{p.command}</code>);
+    else {
+      endSentence();
+      blocks.push(<Command text={p.command} />);
+    }
+  }
+  endSentence();
+  return <>{blocks}</>;
 }
 
-/** here adds the address of this page's cluster to a command that the API returned. */
-export const here = (command: string) => (command.startsWith("ringmaster ") ? cli(command.slice("ringmaster ".length)) : command);
-
-/** cli is a command line for the cluster of this page. */
-export function cli(command: string): string {
-  const host = new URL(base.value || location.origin).host;
-  return /^(localhost|127\.0\.0\.1):7420$/.test(host) ? `ringmaster ${command}` : `ringmaster ${command} --addr ${host}`;
-}
+/** Needs stands for what the user may not see. */
+export const Needs = ({ children, permission }: { children: string; permission: string }) => (
+  <Empty>
+    {children} needs the permission {permission}.
+  </Empty>
+);
 
 interface PanelProps {
   title: ComponentChildren;
@@ -171,10 +183,11 @@ export const Empty = ({ children }: { children: ComponentChildren }) => <div cla
 
 export function Failure({ error }: { error: unknown }) {
   const problem = error instanceof ApiError ? error.problem : undefined;
+  const fromHandler = problem?.rejection || problem?.code === "failed";
   return (
     <div class="failure" role="alert">
       <Status level="bad">{problem?.rejection ? `Rejected: ${problem.rejection.code}` : (problem?.code ?? "error").replaceAll("_", " ")}</Status>
-      <p>{error instanceof Error ? error.message : String(error)}</p>
+      <p>{problem && !fromHandler ? <Sentence text={problem.message} /> : error instanceof Error ? error.message : String(error)}</p>
       {problem?.explain && <Command text={`ringmaster explain ${problem.explain}`} />}
     </div>
   );
@@ -187,7 +200,7 @@ export interface Loaded<T> {
   again: () => void;
 }
 
-/** useLoad runs a request when key changes. It keeps the old data or error until the answer is here. */
+/** useLoad runs a request when key changes. While it repeats one, the previous answer stays; an error replaces the data. */
 export function useLoad<T>(key: string, request: (abort: AbortSignal) => Promise<T>): Loaded<T> {
   const state = useSignal<{ key: string; data?: T; error?: unknown; busy: boolean }>({ key, busy: true });
   const round = useSignal(0);
@@ -200,13 +213,13 @@ export function useLoad<T>(key: string, request: (abort: AbortSignal) => Promise
         if (!control.signal.aborted) state.value = { key, data, busy: false };
       },
       (error) => {
-        if (!control.signal.aborted) state.value = { key, data: state.peek().data, error, busy: false };
+        if (!control.signal.aborted) state.value = { key, error, busy: false };
       },
     );
     return () => control.abort();
   }, [key, round.value, base.value]);
   return {
-    ...state.value,
+    ...(state.value.key === key ? state.value : { busy: true }),
     again: () => {
       round.value++;
     },
@@ -217,11 +230,12 @@ export function useLoad<T>(key: string, request: (abort: AbortSignal) => Promise
  * useRefresh loads again after each pause, while the page is visible; without a pause, never. Slow
  * loads get longer pauses, so that a page never keeps a node busy.
  */
-export function useRefresh({ busy, again }: Loaded<unknown>, pauseMs: number | undefined) {
+export function useRefresh({ busy, again, error }: Loaded<unknown>, pauseMs: number | undefined) {
   const began = useRef(0);
   useEffect(() => {
     if (busy) began.current = performance.now();
-    if (busy || pauseMs === undefined) return;
+    const forbidden = error instanceof ApiError && error.status === 403; // each rejection is an entry of the audit log
+    if (busy || forbidden || pauseMs === undefined) return;
     const took = performance.now() - began.current;
     const timer = setInterval(() => document.hidden || again(), Math.max(pauseMs, Math.min(4 * took, 5 * pauseMs)));
     return () => clearInterval(timer);
@@ -239,12 +253,18 @@ export interface Question {
   /** dismiss replaces "Cancel" on the button that closes the dialog. */
   dismiss?: string;
   dangerous?: boolean;
+  /** instead is a better action, which the dialog offers too. */
+  instead?: { verb: string; act: () => void };
   /** run performs the action and returns what happens next. */
-  run: () => Promise<string>;
+  run: () => Promise<ComponentChildren>;
 }
 
 const question = signal<Question | undefined>(undefined);
-export const notice = signal("");
+export const notice = signal<ComponentChildren>("");
+onUserChange(() => {
+  question.value = undefined;
+  notice.value = "";
+});
 
 export const confirm = (q: Question) => {
   question.value = q;
@@ -253,6 +273,7 @@ export const confirm = (q: Question) => {
 /** attempt shows the error of an action that has no place of its own for it. */
 export const attempt = (action: Promise<void>) =>
   action.catch((error: unknown) => {
+    if (error instanceof ApiError && (error.status === 401 || error.problem.code === "signed_out")) return;
     notice.value = error instanceof Error ? error.message : String(error);
   });
 
@@ -297,11 +318,17 @@ export function Confirmation() {
           <div class="stake">{q.stake}</div>
           <p class="label">Same action in a terminal</p>
           <Command text={typeof q.command === "string" ? q.command : q.command()} />
+          {credentialsHint() && <p class="hint">{credentialsHint()}</p>}
           {error.value !== undefined && <Failure error={error.value} />}
           <footer>
             <button type="button" autofocus onClick={() => dialog.current?.close()}>
               {q.dismiss ?? "Cancel"}
             </button>
+            {q.instead && (
+              <button type="button" class="primary" onClick={q.instead.act}>
+                {q.instead.verb}
+              </button>
+            )}
             <button type="submit" class={q.dangerous ? "danger" : "primary"} aria-disabled={busy.value}>
               {busy.value ? "Waiting for the cluster…" : q.verb}
             </button>

@@ -1,5 +1,6 @@
 // A call as code that users can paste.
-import { actorPath, base, prefix, token } from "./api";
+import { actorPath } from "./api";
+import { curl as post, goDial } from "./commands";
 import { shell } from "./format";
 import type { Field, Schema, SchemaMethod } from "./types";
 
@@ -7,19 +8,15 @@ export interface CallParts {
   kind: string;
   key: string;
   method: SchemaMethod;
-  value: Record<string, unknown>;
+  value: unknown;
   schema: Schema;
 }
 
-const origin = () => base.value || location.origin + prefix;
-
-export function curl({ kind, key, method, value }: CallParts): string {
-  const auth = token.value ? ` \\\n  -H "Authorization: Bearer $RINGMASTER_TOKEN"` : "";
-  return `curl ${shell(`${origin()}${actorPath(kind, key)}/${method.name}`)}${auth} \\\n  -d ${shell(JSON.stringify(value))}`;
-}
+export const curl = ({ kind, key, method, value }: CallParts) => post(`${actorPath(kind, key)}/${method.name}`, JSON.stringify(value));
 
 export function commandLine({ kind, key, method, value }: CallParts): string {
-  return `call ${shell(`${kind}/${key}`)} ${method.name} ${shell(JSON.stringify(value))}`;
+  // Without the space, a negative number would be a flag.
+  return `call ${shell(`${kind}/${key}`)} ${method.name} ${shell(JSON.stringify(value).replace(/^-/, " -"))}`;
 }
 
 const goName = (f: Field) => f.go ?? f.name.charAt(0).toUpperCase() + f.name.slice(1);
@@ -35,12 +32,12 @@ function literal(f: Field, v: unknown): string | undefined {
 export function go({ kind, key, method, value, schema }: CallParts): string {
   const type = method.go_request ?? `${kind}pb.${method.request.split(".").pop()}`;
   const fields = schema.messages[method.request]?.fields ?? [];
-  const parts = Object.entries(value).map(([name, v]) => {
+  const parts = method.request_well_known ? [undefined] : Object.entries(value as object).map(([name, v]) => {
     const f = fields.find((x) => x.name === name);
     const text = f && literal(f, v);
     return text === undefined ? undefined : `${goName(f!)}: ${text}`;
   });
-  const dial = `c, err := client.Dial(ctx, []string{${JSON.stringify(new URL(origin()).host)}})\n`;
+  const dial = goDial();
   const call = (request: string) => `reply, err := ${kind}.${method.name}.Call(ctx, c, ${JSON.stringify(key)}, ${request})`;
   if (parts.every((p) => p !== undefined)) return `${dial}${call(`&${type}{${parts.join(", ")}}`)}`;
   return `${dial}request := new(${type})\nerr = protojson.Unmarshal([]byte(${JSON.stringify(JSON.stringify(value))}), request)\n${call("request")}`;

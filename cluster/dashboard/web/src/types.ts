@@ -15,6 +15,17 @@ export interface Health {
   alerts?: Alert[];
   open_states?: OpenState[] | null;
   backup?: BackupSummary;
+  findings?: Finding[];
+  locked?: { count: number; oldest?: { actor: string; method: string; waits_for: string; waits_for_partition: number; since: string }[] };
+}
+
+/** Finding is a line of 'ringmaster status' besides the verdict and the alerts. */
+export interface Finding {
+  topic: string;
+  text: string;
+  then?: string;
+  since?: string;
+  warning?: boolean;
 }
 
 /** BackupSummary is what every viewer may know about scheduled backups. */
@@ -255,6 +266,8 @@ export interface About {
   cluster_id: string;
   version: string;
   chaos: boolean;
+  /** secure is absent in earlier releases. */
+  secure?: boolean;
   epoch: number;
   partition_count: number;
   replication_factor: number;
@@ -300,6 +313,8 @@ export interface Problem {
   did_you_mean?: string;
   known?: string[];
   retry_after_ms?: number;
+  /** sends are the undelivered sends of an actor that was not found. */
+  sends?: Send[];
 }
 
 export interface Access {
@@ -307,7 +322,8 @@ export interface Access {
   name?: string;
   roles?: string[];
   permissions?: string[];
-  read_state?: boolean;
+  kinds?: string[] | null;
+  methods?: string[] | null;
 }
 
 export interface Timer {
@@ -346,6 +362,7 @@ export interface Actor {
   timers: Timer[];
   buckets: { bucket: string; entries: number; more: boolean }[];
   sends?: Send[];
+  sends_total?: number;
   locked?: { method: string; waits_for: string; waits_for_partition: number; since: string; error?: string };
   topics?: Relation[];
   watches?: Relation[];
@@ -431,6 +448,7 @@ export interface SchemaMethod {
   internal?: boolean;
   request: string;
   reply: string;
+  request_well_known?: string;
   go_request?: string;
 }
 

@@ -15,7 +15,7 @@ export const executable = firstInstalled(process.env.CHROMIUM, "/usr/bin/chromiu
 const headless = firstInstalled(process.env.CHROMIUM, "/usr/bin/chromium-headless-shell", executable);
 
 /** patience is how long tests wait for a page, in milliseconds. */
-export const patience = 120_000;
+export const patience = Number(process.env.PATIENCE ?? 120_000);
 
 export const launch = () => chromium.launch({ executablePath: headless, args: process.getuid?.() === 0 ? ["--no-sandbox"] : [] });
 
@@ -52,6 +52,11 @@ export const tooWide = (page) => page.evaluate(() => document.documentElement.sc
 export async function call(page) {
   await page.getByRole("button", { name: "Call", exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name: /^Call / }).click();
+}
+
+/** shot saves a screenshot, if SHOTS names a directory. */
+export async function shot(page, name) {
+  if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png`, fullPage: !(await page.getByRole("dialog").isVisible()) });
 }
 
 /** review checks a page in both themes and on a phone. SHOTS names a directory for its screenshots. */

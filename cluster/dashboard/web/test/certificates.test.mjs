@@ -5,8 +5,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { chromium } from "playwright-core";
-import { executable, patience } from "./browser.mjs";
+import { executable, patience, shot } from "./browser.mjs";
 import { start } from "./nodes.mjs";
+import { commandIn, paste } from "./terminal.mjs";
 
 const skip = executable && !spawnSync("pk12util").error ? false : "apt-get install chromium libnss3-tools";
 
@@ -58,6 +59,11 @@ test("a client certificate signs in, limits the page to its role, and works at o
   await page.getByRole("navigation").getByRole("link", { name: "Nodes" }).click();
   await page.getByRole("row", { name: /n2/ }).waitFor();
   await page.getByRole("button", { name: "Drain n2" }).waitFor({ state: "detached" });
+  await page.getByRole("banner").getByText("as alice").waitFor();
+  await shot(page, "10-certificate");
+  const undrain = await commandIn(page.locator(".findings li").filter({ hasText: "to end the drain of n3" }));
+  await assert.rejects(paste(nodes, undrain, { RINGMASTER_CERTS_DIR: "certs/clients/alice" }), /alice needs the role operator/);
+  assert.match(await paste(nodes, undrain), /n3 accepts masterships again/);
   await nodes.kill("n1");
   await page.getByText(/This page now reads from n[23]/).waitFor();
 });

@@ -23,10 +23,13 @@ function program(source) {
   return path;
 }
 
+/** FIRST_PORT keeps the tests within a thousand ports, on a machine that others use too. */
+const [firstPort, portRange] = process.env.FIRST_PORT ? [Number(process.env.FIRST_PORT) + 100, 850] : [20_000, 10_000];
+
 /** freePorts returns unused ports below the range of outgoing connections, so a node that restarts gets its ports back. */
-async function freePorts(count) {
+export async function freePorts(count) {
   const ports = [];
-  for (let port = 20_000 + Math.floor(Math.random() * 10_000); ports.length < count; port++) {
+  for (let port = firstPort + Math.floor(Math.random() * portRange); ports.length < count; port++) {
     const server = createServer().listen(port, "127.0.0.1");
     if (await once(server, "listening").catch(() => false)) ports.push(port);
     await new Promise((done) => server.close(done));
@@ -40,8 +43,8 @@ async function kill(child, signal = "SIGKILL") {
   await once(child, "exit");
 }
 
-/** start runs three nodes and waits until they are ready. Secure nodes have certificates and roles. */
-export async function start({ secure = false, flags = [], env, source }) {
+/** start runs three nodes and waits until they are ready. Secure nodes have certificates and roles, which prepare may change. */
+export async function start({ secure = false, flags = [], env, source, prepare }) {
   const ringmaster = program(source);
   const dir = mkdtempSync(join(tmpdir(), "ringmaster-dashboard-"));
   const ports = await freePorts(9);
@@ -52,6 +55,7 @@ export async function start({ secure = false, flags = [], env, source }) {
   if (secure) {
     command("certs", "init", "--host", "127.0.0.1");
     token = command("access", "token", "ops", "--role", "operator");
+    prepare?.(command, dir);
     for (const name of ["n2", "n3"]) command("certs", "node", name, "127.0.0.1");
   }
   const ready = (i) =>

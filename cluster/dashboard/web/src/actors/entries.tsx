@@ -26,7 +26,23 @@ const pageSize = 25;
 /** shortMax is the number of characters of a value that its row shows before it is opened. */
 const shortMax = 200;
 
-const keyText = (e: Entry): string => e.key ?? `0x${e.key_hex}`;
+const binary = /^0x((?:[0-9a-f]{2})+)$/i;
+
+/** written puts a key in quotes if it would look like a binary or a quoted one, or like another text. */
+const written = (key: string) => (binary.test(key) || key.startsWith('"') || visible(key) !== key ? visible(JSON.stringify(key)) : key);
+
+const keyText = (e: Entry): string => (e.key === undefined ? `0x${e.key_hex}` : written(e.key));
+
+/** startOf reads a key as the table shows it. */
+function startOf(text: string): { from?: string; from_hex?: string } {
+  const hex = text.trim().match(binary)?.[1];
+  if (hex) return { from_hex: hex.toLowerCase() };
+  try {
+    return { from: text.startsWith('"') ? JSON.parse(text) : text };
+  } catch {
+    return { from: text }; // the start of a key that begins with a quote
+  }
+}
 
 function Value({ of: e }: { of: Entry }) {
   const opened = useSignal(false);
@@ -59,11 +75,11 @@ export function Entries({ path, bucket, revision }: { path: string; bucket: stri
   const { from = "", from_hex = "" } = parameters.value;
   const url = path + query({ bucket, from, from_hex, limit: pageSize });
   const page = useLoad<EntryPage>(`${url} ${revision}`, (signal) => get(url, { signal }));
-  const typed = useSignal(from);
+  const typed = useSignal("");
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
-    typed.value = from;
-  }, [from]);
+    typed.value = from_hex ? `0x${from_hex}` : written(from);
+  }, [from, from_hex]);
   // The panel can be far below the list of buckets, and a new page starts at its top.
   useEffect(() => {
     if (!page.busy) form.current?.parentElement?.scrollIntoView({ block: "nearest" });
@@ -79,12 +95,12 @@ export function Entries({ path, bucket, revision }: { path: string; bucket: stri
         class="filters"
         onSubmit={(e) => {
           e.preventDefault();
-          startAt({ from: typed.value });
+          startAt(startOf(typed.value));
         }}
       >
         <label class="grow">
-          First key, as text
-          <input type="search" value={typed.value} spellcheck={false} autocomplete="off" dir="auto" onInput={(e) => (typed.value = e.currentTarget.value)} />
+          First key
+          <input type="search" placeholder='text, "quoted text" or 0x00ff' value={typed.value} spellcheck={false} autocomplete="off" dir="auto" onInput={(e) => (typed.value = e.currentTarget.value)} />
         </label>
         <button type="submit">Go</button>
       </form>

@@ -1,7 +1,8 @@
 import { useSignal } from "@preact/signals";
 import { ApiError, get, query } from "../api";
+import { cli } from "../commands";
 import { clock, millis, number, plural, shell } from "../format";
-import { ActorLink, Command, Empty, Failure, Json, Status, Text, cli, useLoad } from "../parts";
+import { ActorLink, Command, Empty, Failure, Json, Status, Text, useLoad } from "../parts";
 import { Table } from "../table";
 import type { Turn, TurnChange, Turns } from "../types";
 

@@ -1,14 +1,14 @@
 import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
+import { askToDelete } from "../actors/deletion";
 import { Entries } from "../actors/entries";
+import { Events } from "../actors/events";
 import { Relations } from "../actors/relations";
 import { TurnHistory } from "../actors/turns";
-import { ApiError, actorPath, get, may, open } from "../api";
+import { ApiError, actorPath, get, may } from "../api";
 import { failing } from "../cluster";
-import { bytes, clock, number, plural, shell } from "../format";
-import { ActorLink, Ago, Empty, Failure, Json, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
+import { bytes, clock, number } from "../format";
+import { ActorLink, Ago, Empty, Failure, Json, Needs, Panel, Sentence, Status, Text, attempt, useLoad } from "../parts";
 import { parameters, path, setParameters } from "../router";
-import { events } from "../sse";
 import { Table } from "../table";
 import type { Actor, Send, Timer } from "../types";
 import { isRun } from "../workflows/data";
@@ -18,11 +18,18 @@ import { ActorTasks } from "./tasks";
 
 export function ActorPage({ kind, name }: { kind: string; name: string }) {
   const id = `${kind}/${name}`;
-  const actor = useLoad<Actor>(id, async (signal) => get(actorPath(kind, name), { signal }));
+  const readable = may("read-state", kind);
+  const actor = useLoad<Actor | undefined>(id, async (signal) => (readable ? get(actorPath(kind, name), { signal }) : undefined));
   const changes = useSignal(0);
+  const refreshes = useSignal(0);
   const again = () => {
     actor.again();
     changes.value++;
+  };
+  // Unlike a call, which the panel of events and the form's reply belong to, these start both again.
+  const refresh = () => {
+    again();
+    refreshes.value++;
   };
   const a = actor.data;
   const problem = actor.error instanceof ApiError ? actor.error.problem : undefined;
@@ -39,6 +46,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
     );
   // The reserved buckets have the relations.
   const buckets = a?.buckets.filter((b) => !b.bucket.startsWith("~")) ?? [];
+  const sends = a?.sends ?? problem?.sends ?? [];
   const bucket = parameters.value.bucket;
   const panics = failing.value.filter((f) => f.actor === id);
   return (
@@ -50,28 +58,11 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
         <h1 tabIndex={-1}>
           <Text of={name} />
         </h1>
-        <button type="button" onClick={again}>
+        <button type="button" onClick={refresh}>
           Refresh
         </button>
-        {a && a.version > 0 && may("call") && (
-          <button
-            type="button"
-            class="danger"
-            onClick={() =>
-              confirm({
-                title: `Delete ${name.length > 60 ? `this ${kind}` : id}?`,
-                stake: <p>This permanently deletes its state ({bytes(a.state_bytes)}), its {plural(buckets.length, "bucket")} and its {plural(a.timers.length, "timer")}. The next call creates an empty actor with the same key.</p>,
-                command: cli(`actor delete ${shell(id)} --yes`),
-                verb: "Delete",
-                dangerous: true,
-                run: async () => {
-                  await open(actorPath(kind, name), { method: "DELETE" });
-                  again();
-                  return `${id.slice(0, 80)} is deleted`;
-                },
-              })
-            }
-          >
+        {a && a.version > 0 && may("call", kind, "(delete)") && (
+          <button type="button" class="danger" onClick={() => attempt(askToDelete(a, refresh))}>
             Delete
           </button>
         )}
@@ -91,7 +82,13 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
       <div class="columns actor">
         <div>
           <Panel title="State" aside={actor.busy ? "Loading…" : ""}>
-            {missing && <Empty>This actor does not exist yet. A call creates it.</Empty>}
+            {!readable && <Needs permission="read_state">Reading an actor</Needs>}
+            {missing && (
+              <Empty>
+                <p>This actor does not exist. A call creates it.</p>
+                <p class="hint"><Sentence text={problem.message} /></p>
+              </Empty>
+            )}
             {actor.error !== undefined && !missing && <Failure error={actor.error} />}
             {a?.note && <p>{a.note}</p>}
             {a && (a.state !== undefined ? <Json of={a.state} label="state" /> : a.payload && <Json of={a.payload} label="payload" />)}
@@ -118,21 +115,21 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
               />
             </Panel>
           )}
-          {a?.sends && a.sends.length > 0 && (
-            <Panel title="Pending sends" aside={number(a.sends.length)}>
-              <Sends list={a.sends} />
+          {sends.length > 0 && (
+            <Panel title="Pending sends" aside={number(a?.sends_total ?? sends.length)}>
+              <Sends list={sends} />
             </Panel>
           )}
         </div>
-        <Call kind={kind} name={name} done={again} />
-        {may("read-state") && (
+        <Call kind={kind} name={name} done={again} revision={refreshes.value} />
+        {readable && (
           <>
-            {bucket && <Entries key={bucket} path={actorPathOr(kind, name)} bucket={bucket} revision={changes.value} />}
+            {bucket && !missing && <Entries key={bucket} path={actorPathOr(kind, name)} bucket={bucket} revision={changes.value} />}
             <Panel title="Recent turns" class="full">
               <TurnHistory id={id} path={`${actorPathOr(kind, name)}/history`} revision={changes.value} />
             </Panel>
             <Panel title="Events" class="full">
-              <Events path={`${actorPathOr(kind, name)}/watch?from=start`} />
+              <Events path={`${actorPathOr(kind, name)}/watch?from=start`} revision={refreshes.value} />
             </Panel>
           </>
         )}
@@ -188,47 +185,3 @@ const Sends = ({ list }: { list: Send[] }) => (
     ]}
   />
 );
-
-interface ActorEvent {
-  id: string;
-  type: string;
-  time: string;
-  event?: unknown;
-  payload?: string;
-  message?: string;
-}
-
-const eventsMax = 50;
-
-/** Events follows what the actor emits. */
-function Events({ path }: { path: string }) {
-  const list = useSignal<ActorEvent[]>([]);
-  const error = useSignal<unknown>(undefined);
-  useEffect(() => {
-    const control = new AbortController();
-    list.value = [];
-    error.value = undefined;
-    (async () => {
-      for await (const e of events(path, { signal: control.signal })) {
-        list.value = [{ ...(JSON.parse(e.data) as ActorEvent), id: e.id, type: e.type }, ...list.value].slice(0, eventsMax);
-      }
-    })().catch((e) => {
-      if (!control.signal.aborted) error.value = e;
-    });
-    return () => control.abort();
-  }, [path]);
-  if (error.value !== undefined) return <Failure error={error.value} />;
-  return (
-    <Table
-      label="Events"
-      rows={list.value}
-      id={(e) => `${e.id} ${e.type}`}
-      empty="This actor has emitted no events. Behaviors emit them with tx.Emit."
-      columns={[
-        { title: "Time", cell: (e) => (e.time ? clock(e.time, true) : "–") },
-        { title: "Event", cell: (e) => e.type },
-        { title: "Content", wide: true, cell: (e) => <Text of={e.message ?? e.payload ?? JSON.stringify(e.event)} class="code" /> },
-      ]}
-    />
-  );
-}

@@ -1,10 +1,10 @@
-import { get, query } from "../api";
+import { get, may, polling, query } from "../api";
 import { lab } from "../cluster";
-import { number, visible } from "../format";
-import { Fix, Panel, Status, useLoad, useRefresh } from "../parts";
+import { plural, visible } from "../format";
+import { Fix, Panel, Sentence, Status, useLoad, useRefresh } from "../parts";
 import { segments } from "../router";
 import type { Alert } from "../types";
-import type { Workflow } from "../workflows/types";
+import type { RunList, Workflow } from "../workflows/types";
 import { topicKind } from "./topics";
 
 /** Linked is an alert that may name its own page. */
@@ -35,7 +35,7 @@ export function Alerts({ of: list = [] }: { of?: Linked[] }) {
         {list.map((a) => (
           <li key={a.message}>
             <p>
-              <Status level={a.fails_calls ? "bad" : "warn"}>{visible(a.message)}</Status> <AlertLink alert={a} />
+              <Status level={a.fails_calls ? "bad" : "warn"}><span><Sentence text={visible(a.message)} /></span></Status> <AlertLink alert={a} />
             </p>
             {a.fix && (
               <div class="reason">
@@ -49,14 +49,31 @@ export function Alerts({ of: list = [] }: { of?: Linked[] }) {
   );
 }
 
-/** useParkedRuns returns an alert for each workflow with parked runs. Nodes raise none, because only an index knows these runs. */
-export function useParkedRuns(): Linked[] {
-  const counts = useLoad<{ workflows: Workflow[] }>("parked", async (signal) => (lab.value ? { workflows: [] } : get("/v1/workflows?count=true&status=parked", { signal })));
-  useRefresh(counts, 15_000);
-  return (counts.data?.workflows ?? []).flatMap(({ kind, counts, more }): Linked[] => {
-    const n = counts?.parked;
-    if (!n) return [];
-    const message = `workflow ${kind} has ${more?.length ? "more than " : ""}${number(n)} parked ${n === 1 ? "run" : "runs"}`;
-    return [{ name: "parked_runs", message, link: [`/workflows${query({ kind, status: "parked" })}`, "Show parked runs"] }];
+/** compensatingMax limits the runs of a workflow that are checked for failing compensations. */
+const compensatingMax = 100;
+
+async function alertsOf({ kind, counts, more }: Workflow, signal: AbortSignal): Promise<Linked[]> {
+  const alerts: Linked[] = [];
+  const add = (name: string, status: string, count: number, incomplete: unknown, noun: string, fix: string) => {
+    const message = `workflow ${kind} has ${incomplete ? "at least " : ""}${plural(count, noun)}`;
+    if (count > 0) alerts.push({ name, message, fix: `${fix}; see: ringmaster workflow list ${kind} --status ${status}`, link: [`/workflows${query({ kind, status })}`, `Show ${status} runs`] });
+  };
+  add("parked_runs", "parked", counts?.parked ?? 0, more?.includes("parked"), "parked run", "deploy code that fits");
+  if (counts?.compensating && may("read-state", kind)) {
+    const page = await get<RunList>(`/v1/workflows/${kind}${query({ status: "compensating", limit: compensatingMax })}`, { signal, headers: polling });
+    const failing = page.runs.filter((r) => r.waiting?.some((s) => s.compensates && s.failure));
+    add("failing_compensations", "compensating", failing.length, page.next, "failing compensation", "remove the cause, or skip it");
+  }
+  return alerts;
+}
+
+/** useRunAlerts returns the alerts of 'ringmaster status' about runs. Nodes raise none, because only an index knows these runs. */
+export function useRunAlerts(): Linked[] {
+  const alerts = useLoad("runs", async (signal) => {
+    if (lab.value) return [];
+    const { workflows } = await get<{ workflows: Workflow[] }>("/v1/workflows?count=true&status=parked,compensating", { signal });
+    return (await Promise.all(workflows.map((w) => alertsOf(w, signal)))).flat();
   });
+  useRefresh(alerts, 15_000);
+  return alerts.data ?? [];
 }

@@ -1,7 +1,8 @@
 import { get, may, post } from "../api";
 import { health, ownerAnswers } from "../cluster";
+import { cli } from "../commands";
 import { bytes, clock, millis, number, plural, shell, visible } from "../format";
-import { Ago, Command, Copy, Due, Empty, Fact, Failure, Mark, Panel, Status, Text, cli, confirm, useLoad, useRefresh } from "../parts";
+import { Ago, Command, Copy, Due, Empty, Fact, Failure, Mark, Panel, Status, Text, confirm, useLoad, useRefresh } from "../parts";
 import { type Column, Table } from "../table";
 import type { BackupSummary } from "../types";
 import { Alerts, concernsBackups } from "./alerts";

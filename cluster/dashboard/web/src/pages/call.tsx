@@ -1,9 +1,10 @@
 import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
-import { ApiError, actorPath, get, newKey, open } from "../api";
-import { Message } from "../form";
+import { useEffect, useRef } from "preact/hooks";
+import { ApiError, actorPath, get, may, newKey, open, proxyError } from "../api";
+import { cli } from "../commands";
+import { Request, bodyOf } from "../form";
 import { millis } from "../format";
-import { Choice, Copy, Empty, Failure, Json, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
+import { Choice, Copy, Empty, Failure, Json, Needs, Panel, Status, Text, confirm, useLoad } from "../parts";
 import { parameters, setParameters } from "../router";
 import { type CallParts, commandLine, curl, go } from "../snippets";
 import type { Schema } from "../types";
@@ -17,15 +18,36 @@ interface Result {
 
 type Language = "ringmaster" | "curl" | "go";
 
-export function Call({ kind, name, done }: { kind: string; name: string; done: () => void }) {
+interface Props {
+  kind: string;
+  name: string;
+  done: () => void;
+  /** A change of revision removes the reply, which may describe an actor that has changed since. */
+  revision: number;
+}
+
+export function Call(props: Props) {
+  if (may("call", props.kind)) return <Methods {...props} />;
+  return (
+    <Panel title="Call" class="call">
+      <Needs permission="call">Calling this actor</Needs>
+    </Panel>
+  );
+}
+
+function Methods({ kind, name, done, revision }: Props) {
   const schema = useLoad<Schema>(`schema ${kind}`, (signal) => get(`/v1/schema?kind=${encodeURIComponent(kind)}`, { signal }));
-  const s = schema.data;
-  const callable = s?.methods.filter((m) => !m.internal) ?? [];
+  // The form must outlive the failure of a node, because that is when a call needs its retry.
+  const known = useRef<Schema>(undefined);
+  known.current = schema.data ?? known.current;
+  const s = known.current;
+  const unsettled = useRef(new Map<string, string>());
+  const callable = s?.methods.filter((m) => !m.internal && may("call", kind, m.name)) ?? [];
   const method = callable.find((m) => m.name === parameters.value.method) ?? callable[0];
   return (
     <Panel title="Call" class="call">
-      {schema.error !== undefined && <Failure error={schema.error} />}
-      {s && !method && <Empty>{kind} has no methods that clients can call.</Empty>}
+      {!s && schema.error !== undefined && <Failure error={schema.error} />}
+      {s && !method && <Empty>{kind} has no methods that you can call.</Empty>}
       {s && method && (
         <>
           <div class="field">
@@ -39,54 +61,66 @@ export function Call({ kind, name, done }: { kind: string; name: string; done: (
               ))}
             </select>
           </div>
-          <Form key={`${name} ${method.name}`} parts={{ kind, key: name, method, schema: s, value: {} }} done={done} />
+          <Form key={`${name} ${method.name}`} parts={{ kind, key: name, method, schema: s }} unsettled={unsettled.current} done={done} revision={revision} />
         </>
       )}
     </Panel>
   );
 }
 
-function Form({ parts, done }: { parts: CallParts; done: () => void }) {
-  const value = useSignal<Record<string, unknown>>({});
+/** mayHaveRun reports whether a command may have taken effect despite an error. */
+const mayHaveRun = (error: unknown) =>
+  !(error instanceof ApiError) || error.status === 0 || [proxyError, "outcome_unknown", "unavailable", "internal"].includes(error.problem.code) || [502, 504].includes(error.status);
+
+interface FormProps extends Pick<Props, "done" | "revision"> {
+  parts: Omit<CallParts, "value">;
+  /** unsettled has the idempotency keys of the commands whose outcome is unknown. Their retries must use the same ones. */
+  unsettled: Map<string, string>;
+}
+
+function Form({ parts, unsettled, done, revision }: FormProps) {
+  const { kind, key, method, schema } = parts;
+  const input = useSignal<unknown>(undefined);
   const language = useSignal<Language>("ringmaster");
   const result = useSignal<Result | undefined>(undefined);
   const busy = useSignal(false);
-  // After an unknown outcome, the retry must use the same key.
-  const idempotency = useSignal("");
-  const { kind, key, method, schema } = parts;
+  const value = bodyOf(schema, method, input.value);
+  const request = `${method.name} ${JSON.stringify(value)}`;
+  const retry = unsettled.has(request);
   useEffect(() => {
-    idempotency.value = "";
-  }, [value.value]);
+    if (!retry) result.value = undefined;
+  }, [revision]);
 
   const send = async () => {
     if (busy.value) return;
     busy.value = true;
-    idempotency.value ||= newKey();
+    const idempotency = unsettled.get(request) ?? newKey();
     const began = performance.now();
     const took = () => performance.now() - began;
     try {
       const headers: Record<string, string> = { "Content-Type": "application/json" };
-      if (!method.query) headers["Idempotency-Key"] = idempotency.value;
-      const response = await open(`${actorPath(kind, key)}/${method.name}`, { method: "POST", body: JSON.stringify(value.value), headers });
+      if (!method.query) headers["Idempotency-Key"] = idempotency;
+      const response = await open(`${actorPath(kind, key)}/${method.name}`, { method: "POST", body: JSON.stringify(value), headers });
       const h = (n: string) => response.headers.get(n);
       const reply = await response.json();
       result.value = { reply, millis: took(), receipt: [h("Actor-Node") && `answered by ${h("Actor-Node")}`, h("Actor-Version") && `version ${h("Actor-Version")}`].filter(Boolean).join(", ") };
-      idempotency.value = "";
-      if (!method.query) done();
+      unsettled.delete(request);
     } catch (error) {
       result.value = { error, millis: took(), receipt: "" };
-      const unknown = error instanceof ApiError && (error.status === 0 || ["outcome_unknown", "unavailable"].includes(error.problem.code));
-      if (!unknown) idempotency.value = "";
+      // Only the handler's answer settles an earlier attempt. Another error says nothing about it.
+      if (error instanceof ApiError && error.problem.rejection) unsettled.delete(request);
+      else if (!method.query && mayHaveRun(error)) unsettled.set(request, idempotency);
     }
+    if (!method.query) done();
     busy.value = false;
   };
   const submit = () => {
     // A retry was confirmed with its first attempt.
-    if (method.query || idempotency.value) return send();
+    if (method.query || retry) return send();
     return confirm({
       title: `Call ${method.name}?`,
       stake: <p>This command may change <Text of={`${kind}/${key}`} /> and send commands to other actors. It cannot be undone.</p>,
-      command: cli(commandLine({ ...parts, value: value.value })),
+      command: cli(commandLine({ ...parts, value })),
       verb: `Call ${method.name}`,
       run: async () => {
         send(); // the form shows the result
@@ -95,7 +129,7 @@ function Form({ parts, done }: { parts: CallParts; done: () => void }) {
     });
   };
   const snippet = () => {
-    const p = { ...parts, value: value.value };
+    const p = { ...parts, value };
     try {
       return language.value === "curl" ? curl(p) : language.value === "go" ? go(p) : cli(commandLine(p));
     } catch (e) {
@@ -104,7 +138,6 @@ function Form({ parts, done }: { parts: CallParts; done: () => void }) {
   };
   const r = result.value;
   const text = snippet();
-  const none = (schema.messages[method.request]?.fields.length ?? 0) === 0;
   return (
     <form
       onSubmit={(e) => {
@@ -112,27 +145,15 @@ function Form({ parts, done }: { parts: CallParts; done: () => void }) {
         submit();
       }}
       onKeyDown={(e) => {
-        if (e.key === "Enter" && (e.ctrlKey || e.metaKey)) submit();
+        if (e.key === "Enter" && (e.ctrlKey || e.metaKey)) e.currentTarget.requestSubmit();
       }}
     >
-      {none ? (
-        <p class="hint">This method has no parameters.</p>
-      ) : (
-        <Message
-          schema={schema}
-          name={method.request}
-          value={value.value}
-          id="request"
-          set={(v) => {
-            value.value = v;
-          }}
-        />
-      )}
+      <Request schema={schema} method={method} value={input.value} set={(v) => (input.value = v)} />
       <div class="send">
         <button type="submit" class="primary" aria-disabled={busy.value}>
-          {busy.value ? "Waiting…" : idempotency.value ? "Retry safely" : method.query ? "Query" : "Call"}
+          {busy.value ? "Waiting…" : retry ? "Retry safely" : method.query ? "Query" : "Call"}
         </button>
-        {!method.query && <span class="hint">{idempotency.value && !busy.value ? "The retry has the same idempotency key, so the command runs at most once." : "May change the actor's state."}</span>}
+        {!method.query && <span class="hint">{retry && !busy.value ? "The retry has the same idempotency key, so the command runs at most once." : "May change the actor's state."}</span>}
       </div>
       <div class="reply" aria-live="polite">
         {r?.error !== undefined && <Failure error={r.error} />}

@@ -1,11 +1,12 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { get, post, query } from "../api";
+import { get, may, post, query } from "../api";
 import { Chart, retryable, succeeded } from "../chart";
 import { about, failover, health, latest, load, members, node, now, partitions, rates } from "../cluster";
+import { cli, curl } from "../commands";
 import { FaultButtons } from "../faults";
 import { interval, number, plural } from "../format";
-import { Ago, Command, Failure, Panel, Status, attempt, cli, confirm, here, useLoad } from "../parts";
+import { Ago, Command, Failure, Panel, Status, attempt, confirm, useLoad } from "../parts";
 import { Ring } from "../ring";
 import { path } from "../router";
 import { Table } from "../table";
@@ -37,11 +38,11 @@ export function Chaos() {
   const inject = async (m: Member, name: string) => {
     const f = faults[name]!;
     const url = `/v1/chaos/nodes/${encodeURIComponent(m.name)}/${name}${query({ for: name === "heal" || name === "stop" ? "" : length.value, delay: name === "slow" ? "200ms" : "" })}`;
-    const { stake, command } = await get<{ stake: string; command: string }>(url);
+    const { stake } = await get<{ stake: string }>(url);
     confirm({
       title: `${f.verb} ${m.name}?`,
       stake: <p>{stake}</p>,
-      command: here(command),
+      command: curl(url),
       verb: `${f.verb} ${m.name}`,
       dangerous: f.dangerous,
       run: async () => {
@@ -72,7 +73,7 @@ export function Chaos() {
           <Panel
             title="Nodes"
             aside={
-              <label>
+              !may("admin") ? "Injecting faults needs the role admin." : <label>
                 Faults last{" "}
                 <select
                   value={length.value}
@@ -93,6 +94,7 @@ export function Chaos() {
               rows={members.value.filter((m) => m.state !== "left")}
               id={(m) => m.node_id}
               version={JSON.stringify(active)}
+              hidden={may("admin") ? [] : ["Faults"]}
               empty="No nodes."
               columns={[
                 { title: "Node", cell: (m) => <a href={path("nodes", m.name)}><bdi>{m.name}</bdi></a> },

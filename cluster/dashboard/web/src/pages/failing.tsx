@@ -1,15 +1,18 @@
-import { useEffect } from "preact/hooks";
+import type { ComponentChildren } from "preact";
 import { get, may, post, query } from "../api";
-import { health } from "../cluster";
+import { cli } from "../commands";
 import { number, plural, shell, visible } from "../format";
-import { Ago, Empty, Failure, Json, Mark, Panel, Text, cli, confirm, useLoad } from "../parts";
+import { Ago, Empty, Failure, Json, Mark, Needs, Panel, Text, confirm, useLoad, useRefresh } from "../parts";
 import { parameters, setParameters } from "../router";
 import type { Work, WorkList, WorkResult } from "../types";
-import { pageOf } from "../workflows/data";
+import { isWorkflow, pageOf } from "../workflows/data";
 import { FailingTasks, useFailingTasks } from "./tasks";
 
 type Filter = { kind: string; key: string };
 type Action = "retry" | "discard";
+
+/** refreshMs is the pause between two loads. Each one asks every partition. */
+const refreshMs = 2000;
 
 const verbs: Record<Action, string> = { retry: "Retry", discard: "Discard" };
 
@@ -29,7 +32,7 @@ export function FailingWork() {
         {field("Kind", "kind", kind)}
         {kind && field("Key", "key", key)}
       </form>
-      <List key={query({ kind, key })} filter={{ kind, key }} />
+      {may("read-state", kind || undefined) ? <List key={query({ kind, key })} filter={{ kind, key }} /> : <Needs permission="read_state">Listing failing work</Needs>}
     </>
   );
 }
@@ -42,9 +45,7 @@ function List({ filter }: { filter: Filter }) {
     signal.throwIfAborted();
     return get(`/v1/failing${query(filter)}`, { signal });
   });
-  // The stream does not carry the list, but its alert changes with the number of items.
-  const alert = health.value?.alerts?.find((a) => a.name === "failing_work")?.message;
-  useEffect(list.again, [alert]);
+  useRefresh(list, refreshMs);
   const tasks = useFailingTasks(filter);
   const noTasks = tasks.data?.total === 0 && !tasks.data.unanswered && tasks.error === undefined;
   const nothing = filtered ? "No failing work matches this kind and key." : noTasks ? "No timer, send or task is failing." : "No command of a timer, send or task is failing.";
@@ -59,7 +60,7 @@ function List({ filter }: { filter: Filter }) {
         type="button"
         class={action === "discard" ? "danger" : undefined}
         aria-label={w && `${verbs[action]} ${describe(w)}`}
-        onClick={() => ask(action, w ? one(w) : all(action, filter, total), list.again)}
+        onClick={() => ask(action, w ? one(w) : all(filter, total, work), list.again)}
       >
         {verbs[action]}
         {!w && " all"}
@@ -71,7 +72,7 @@ function List({ filter }: { filter: Filter }) {
         title={list.data ? plural(total, "item") : "Timers, sends and tasks"}
         aside={
           <span class="actions">
-            <button type="button" aria-disabled={list.busy} onClick={list.again}>
+            <button type="button" onClick={list.again}>
               Refresh
             </button>
             {total > 0 && buttons()}
@@ -136,16 +137,39 @@ const describe = (w: Work) => `the ${w.type} ${w.method} ${w.type === "send" ? "
 interface Selection {
   what: string;
   note?: string;
+  discardNote?: string;
+  /** warning is set if a discard would strand workflow runs, or might. */
+  warning?: ComponentChildren;
   parameters: Record<string, string>;
   args: string;
 }
 
-const one = (w: Work): Selection => ({ what: describe(w), parameters: { id: w.id }, args: shell(w.id) });
+/** runMethods deliver the work of runs. They and the timer "wake" identify a run while the program lacks its workflow. */
+const runMethods = ["StepEnded", "ChildEnded", "MapItemReturned", "MapItemEnded"];
 
-function all(action: Action, { kind, key }: Filter, total: number): Selection {
+const ofRun = (w: Work) => isWorkflow(w.actor.split("/")[0]) || runMethods.includes(w.method) || Boolean(w.needs_program && w.method === "Wake" && w.name === "wake");
+
+const RunWarning = ({ children }: { children: ComponentChildren }) => (
+  <p>
+    <b>Don't discard a workflow run's work.</b> {children} The run is not told, and keeps waiting for it. Deploy a program that can run the work, or force the run's cancellation. If you discard it anyway, the run's page shows how to repair the run.
+  </p>
+);
+
+const one = (w: Work): Selection => ({
+  what: describe(w),
+  warning: ofRun(w) && <RunWarning><Text of={w.actor} /> belongs to a workflow.</RunWarning>,
+  parameters: { id: w.id },
+  args: shell(w.id),
+});
+
+function all({ kind, key }: Filter, total: number, listed: Work[]): Selection {
+  const runs = listed.filter(ofRun).length;
+  const count = runs > 0 ? `${number(runs)} of the listed items ${runs === 1 ? "belongs" : "belong"} to workflows.` : "The items beyond the list may belong to workflows.";
   return {
+    warning: (runs > 0 || total > listed.length) && <RunWarning>{count}</RunWarning>,
     what: `all failing work${kind && ` of the kind ${visible(kind)}`}${key && ` with the key ${visible(key)}`}`,
-    note: `The list counted ${plural(total, "item")}. Work that has started to fail since then is included.${action === "discard" ? " So are the sends that wait behind these, if they fail too." : ""}`,
+    note: `The list counted ${plural(total, "item")}. Work that has started to fail since then is included.`,
+    discardNote: "So are the sends that wait behind these, if they fail too.",
     parameters: { all: "true", kind, key },
     args: kind ? `--all ${shell(key ? `${kind}/${key}` : kind)}` : "--all",
   };
@@ -153,15 +177,20 @@ function all(action: Action, { kind, key }: Filter, total: number): Selection {
 
 /** ask performs an action after its confirmation. */
 function ask(action: Action, s: Selection, reload: () => void) {
+  const warning = action === "discard" && s.warning;
   confirm({
     title: `${verbs[action]} ${s.what}?`,
+    instead: warning ? { verb: "Retry instead", act: () => ask("retry", s, reload) } : undefined,
     stake: (
-      <p>
-        {action === "discard" ? "Discarded work will never run. You can't undo this. A periodic timer continues at its next time, and a send ends as rejected." : "The work runs again now. If it fails again, it stays in the list."} {s.note}
-      </p>
+      <>
+        {warning}
+        <p>
+          {action === "discard" ? "Discarded work will never run. You can't undo this. A periodic timer continues at its next time, and a send ends as rejected." : "The work runs again now. If it fails again, it stays in the list."} {s.note} {action === "discard" && s.discardNote}
+        </p>
+      </>
     ),
     command: cli(`failing ${action} ${s.args}${action === "discard" ? " --yes" : ""}`),
-    verb: verbs[action],
+    verb: warning ? "Discard anyway" : verbs[action],
     dangerous: action === "discard",
     // A request that fails may have changed some partitions, so the list reloads in any case.
     run: async () => outcome(await post<WorkResult>(`/v1/failing/${action}${query(s.parameters)}`).finally(reload)),

@@ -7,6 +7,7 @@ import type { ListFigures } from "../types";
 /** indexText says what answered a list. */
 function indexText({ index }: ListFigures): string {
   if (index === "(key)") return "by key";
+  if (index.endsWith("info.status,reverse_start")) return index.startsWith("attribute_pairs") ? "runs by attribute" : "runs by status";
   return index === "(unknown)" ? "index unknown" : `index ${index.replaceAll(",", ", ")}`;
 }
 

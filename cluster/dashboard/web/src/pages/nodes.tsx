@@ -1,10 +1,12 @@
 import { get, may, post, query } from "../api";
 import { about, health, lab, latest, members, node, partitions } from "../cluster";
+import { here } from "../commands";
 import { bytes, millis, number, plural } from "../format";
-import { Ago, Empty, Fact, Fix, Panel, Status, attempt, confirm, here, type Level } from "../parts";
+import { Ago, Empty, Fact, Fix, Panel, Sentence, Status, attempt, confirm, type Level } from "../parts";
 import { path } from "../router";
 import { Table } from "../table";
 import type { Member } from "../types";
+import { Findings } from "./findings";
 import { EventList } from "./history";
 
 export function levelOf(m: Member): Level {
@@ -38,7 +40,7 @@ async function decide(m: Member, name: string) {
     command: here(command),
     verb: `${d.verb} ${m.name}`,
     dangerous: d.dangerous,
-    run: async () => (await post<{ message: string }>(url + query({ reason: "requested in the dashboard" }))).message,
+    run: async () => <Sentence text={(await post<{ message: string }>(url + query({ reason: "requested in the dashboard" }))).message} />,
   });
 }
 
@@ -70,6 +72,7 @@ export function Nodes() {
   return (
     <>
       <h1 tabIndex={-1}>Nodes</h1>
+      <Findings nodes />
       <Panel title={plural(members.value.length, "node")} aside={!lab.value && `round trips from ${node.value}`}>
         <Table
           label="Nodes"
@@ -121,7 +124,6 @@ export function NodePage({ name }: { name: string }) {
         </Empty>
       </>
     );
-  const masters = partitions.value.filter((p) => p?.master === m.name);
   const behind = partitions.value.filter((p) => p && p.state !== "ok" && p.replicas.some((r) => r.node === m.name));
   const recent = latest.value?.events.filter((e) => e.node === m.name).slice(0, 10) ?? [];
   return (
@@ -142,6 +144,7 @@ export function NodePage({ name }: { name: string }) {
           {m.standing_since && <>, <Ago time={m.standing_since} /> ago</>}
         </p>
       )}
+      <Findings node={m.name} />
       <div class="columns even">
         <Panel title="Node">
           <dl class="facts">
@@ -162,7 +165,7 @@ export function NodePage({ name }: { name: string }) {
         </Panel>
         <Panel title="Partitions" aside={<a href={`/ring?node=${encodeURIComponent(m.name)}`}>Show in the ring</a>}>
           <dl class="facts">
-            <Fact name="Masters">{number(masters.length)}</Fact>
+            <Fact name="Masters">{number(m.masters)}</Fact>
             <Fact name="Replicas">{number(m.copies)}</Fact>
             <Fact name="Arriving">{number(m.arriving ?? 0)}</Fact>
             <Fact name="Leaving">{number(m.leaving ?? 0)}</Fact>

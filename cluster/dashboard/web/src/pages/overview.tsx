@@ -4,11 +4,12 @@ import { Chart, retryable, succeeded } from "../chart";
 import { contended, failing, failover, health, lab, latest, lists, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { masterships } from "../groups";
-import { Ago, Choice, Empty, Fact, Fix, Panel, Status, useLoad, useRefresh, type Level } from "../parts";
+import { Ago, Choice, Empty, Fact, Fix, Panel, Sentence, Status, useLoad, useRefresh, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
 import { parameters, path, setParameters } from "../router";
 import type { LastDay, PastLoad } from "../types";
-import { AlertLink, Alerts, useParkedRuns } from "./alerts";
+import { AlertLink, Alerts, useRunAlerts } from "./alerts";
+import { Findings } from "./findings";
 import { EventList } from "./history";
 import { SlowestLists } from "./lists";
 import { ContendedActors, FailingActors, Methods } from "./methods";
@@ -35,7 +36,7 @@ function Verdict() {
           <ul>
             {h.reasons.map((r) => (
               <li key={r}>
-                {r} <AlertLink alert={h.alerts?.find((a) => a.message === r)} />
+                <Sentence text={[r, h.findings?.find((f) => f.text === r)?.then].filter(Boolean).join("; ")} /> <AlertLink alert={h.alerts?.find((a) => a.message === r)} />
               </li>
             ))}
           </ul>
@@ -84,7 +85,7 @@ function Verdict() {
 /** OtherAlerts shows the alerts that the verdict does not mention. */
 function OtherAlerts() {
   const h = health.value;
-  return <Alerts of={[...(h?.alerts?.filter((a) => !h.reasons.includes(a.message)) ?? []), ...useParkedRuns()]} />;
+  return <Alerts of={[...(h?.alerts?.filter((a) => !h.reasons.includes(a.message)) ?? []), ...useRunAlerts()]} />;
 }
 
 const sharesMax = 8;
@@ -151,7 +152,7 @@ function useLastDay(): LastDay | undefined {
   const day = useLoad<LastDay | undefined>(state, async (signal) => (lab.value ? undefined : get("/v1/load", { signal })));
   useRefresh(day, 30_000);
   const newest = useRef(day.data);
-  newest.current = day.data ?? newest.current;
+  newest.current = day.error === undefined ? (day.data ?? newest.current) : undefined;
   return newest.current;
 }
 
@@ -168,6 +169,7 @@ export function Overview() {
       </h1>
       <Verdict />
       <OtherAlerts />
+      <Findings />
       <Unanswered nodes={day?.missing} what="The charts' past" />
       {/* A lab records no latency, methods and events. */}
       <div class={`overview ${lab.value ? "recorded" : ""}`}>

@@ -1,8 +1,9 @@
 // The application's releases, and the turns of two of them by method.
 import { get, query } from "../api";
 import { members } from "../cluster";
+import { cli } from "../commands";
 import { clock, millis, number, shell } from "../format";
-import { Command, Empty, Failure, Mark, Panel, Status, Text, cli, useLoad, useRefresh } from "../parts";
+import { Command, Empty, Failure, Mark, Panel, Status, Text, useLoad, useRefresh } from "../parts";
 import { parameters, setParameters } from "../router";
 import { type Column, Table } from "../table";
 

@@ -11,6 +11,7 @@ import { instant } from "../workflows/axis";
 import { pageOf, useTimeline } from "../workflows/data";
 import { Progress } from "../workflows/progress";
 import { Fact, LastError, StepActions, StepLink, attemptsOf, isFailing } from "../workflows/step";
+import { type Loss, Stranded, useStranded } from "../workflows/stranded";
 import { Journal } from "../workflows/timeline";
 import type { Parked, Run, Step, Timeline } from "../workflows/types";
 import { Cause, Lines, Payload, Wait, elapsed, levels, titled } from "../workflows/words";
@@ -38,10 +39,23 @@ function useOpenTasks(kind: string, key: string, timeline?: Timeline): Map<strin
   return tasks;
 }
 
+const Forbidden = () => <Empty>A run has inputs and results, so its page needs the permission read_state or call.</Empty>;
+
 export function RunPage({ kind, id }: { kind: string; id: string }) {
-  const { data, error, again } = useTimeline(kind, id, Number(parameters.value.before) || undefined);
+  if (may("read-state", kind) || may("call", kind)) return <RunDetails kind={kind} id={id} />;
+  return (
+    <>
+      <h1 tabIndex={-1}>
+        <Text of={id} />
+      </h1>
+      <Forbidden />
+    </>
+  );
+}
+
+function RunDetails({ kind, id }: { kind: string; id: string }) {
+  const { data: timeline, error, again } = useTimeline(kind, id, Number(parameters.value.before) || undefined);
   const missing = error instanceof ApiError && error.problem.rejection?.code === "no_run";
-  const timeline = missing ? undefined : data;
   const tasks = useOpenTasks(kind, id, timeline);
   const run = timeline && { kind, info: timeline.info, changed: again };
   return (
@@ -53,11 +67,11 @@ export function RunPage({ kind, id }: { kind: string; id: string }) {
         <h1 tabIndex={-1}>
           <Text of={id} />
         </h1>
-        {run && mayChange(run.info) && <Actions run={run} timeline={timeline} />}
+        {run && mayChange(run) && <Actions run={run} timeline={timeline} />}
       </div>
       {missing && <Empty>There is no run with this ID. It has not started yet, or was deleted after its retention time.</Empty>}
       {error !== undefined && !missing && <Failure error={error} />}
-      {error instanceof ApiError && error.status === 403 && <Empty>A run has inputs and results, so its page needs the permission read_state or call.</Empty>}
+      {error instanceof ApiError && error.status === 403 && <Forbidden />}
       {!timeline && error === undefined && <Empty>Loading…</Empty>}
       {run && (
         <>
@@ -71,7 +85,7 @@ export function RunPage({ kind, id }: { kind: string; id: string }) {
               {run.info.result && <Payload of={run.info.result} title="Result" />}
             </section>
           )}
-          {may("read-state") && (
+          {may("read-state", kind) && (
             <p>
               <a href={path("actors", kind, id)}>The run's actor</a> has its partition and recent turns.
             </p>
@@ -92,7 +106,7 @@ function Actions({ run, timeline: { signals } }: { run: Subject; timeline: Timel
           Retry now
         </button>
       )}
-      {signals.length > 0 && !failure && may("call") && (
+      {signals.length > 0 && !failure && may("call", run.kind) && (
         <button type="button" class={awaited && status === "running" ? "primary" : undefined} onClick={() => sendSignal(run, signals, awaited ?? signals[0])}>
           Send signal
         </button>
@@ -109,14 +123,15 @@ function Actions({ run, timeline: { signals } }: { run: Subject; timeline: Timel
 /** Summary answers the first questions about a run: how it stands, why, and what it waits for. */
 function Summary({ run, timeline, tasks }: { run: Subject; timeline: Timeline; tasks: Map<string, Task> }) {
   const { info } = run;
-  const level = levels[info.status] ?? "idle";
+  const stranded = useStranded(run.kind, info, knownSteps(timeline), tasks);
+  const level = stranded.size > 0 ? "warn" : (levels[info.status] ?? "idle");
   const compensations = timeline.steps.filter((s) => s.compensates);
   const skipped = compensations.filter((s) => s.status === "skipped").length;
   return (
     <section class={`verdict run ${level}`} aria-label="Status of the run">
       <div>
         <p class="word" role="status">
-          <Status level={level}>{titled(info.status)}</Status>
+          <Status level={level}>{titled(info.status)}{stranded.size > 0 && ", but stranded"}</Status>
         </p>
         {info.parked && <ParkedReason of={info.parked} deadline={info.deadline} />}
         {info.failure && (
@@ -136,7 +151,7 @@ function Summary({ run, timeline, tasks }: { run: Subject; timeline: Timeline; t
           </p>
         )}
         {info.status === "running" && info.waiting?.some((s) => s.compensates) && <p class="hint">The run reverts a step that was canceled or has lost a race. The run has not failed.</p>}
-        <Waits run={run} timeline={timeline} tasks={tasks} />
+        <Waits run={run} timeline={timeline} tasks={tasks} stranded={stranded} />
         <Attributes kind={run.kind} of={info} />
       </div>
       <Facts kind={run.kind} of={info} />
@@ -170,13 +185,17 @@ const ParkedReason = ({ of: p, deadline }: { of: Parked; deadline?: string | nul
 const waitsMax = 4;
 
 /** Waits lists the open steps, first those that fail. */
-function Waits({ run, timeline, tasks }: { run: Subject; timeline: Timeline; tasks: Map<string, Task> }) {
+function Waits({ run, timeline, tasks, stranded }: { run: Subject; timeline: Timeline; tasks: Map<string, Task>; stranded: Map<string, Loss> }) {
   const failing = (s: Step) => isFailing(s, tasks.get(s.id));
   // A sleep or a signal can be open while the function waits for something else.
   const awaited = (s: Step) => s.type === "task" || s.type === "call" || s.type === "child" || s.type === "map" || run.info.waiting?.some((w) => w.name === s.name);
-  const open = knownSteps(timeline).filter((s) => s.status === "open" && awaited(s)).sort((a, b) => Number(failing(b)) - Number(failing(a)));
+  const open = knownSteps(timeline).filter((s) => s.status === "open" && awaited(s) && !stranded.has(s.id)).sort((a, b) => Number(failing(b)) - Number(failing(a)));
   return (
     <>
+      {knownSteps(timeline).map((s) => {
+        const loss = stranded.get(s.id);
+        return loss && <Stranded key={s.name} run={run} step={s} loss={loss} />;
+      })}
       {open.slice(0, waitsMax).map((s) =>
         failing(s) ? (
           <div key={s.name} class="retrying">

@@ -1,6 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { setToken, signIn, token } from "../api";
 import { reconnect } from "../cluster";
+import { cli } from "../commands";
 import { Command, Status } from "../parts";
 
 export function SignIn() {
@@ -10,13 +11,18 @@ export function SignIn() {
       class="panel sign-in"
       onSubmit={(e) => {
         e.preventDefault();
-        setToken(text.value);
+        try {
+          setToken(text.value);
+        } catch (error) {
+          signIn.value = error instanceof Error ? error.message : "";
+          return;
+        }
         signIn.value = undefined;
         reconnect();
       }}
     >
       <h1 tabIndex={-1}>Sign in</h1>
-      <p>This cluster requires a token or a client certificate.</p>
+      <p>This cluster requires a client certificate or a token. The token may be a JWT of your identity provider.</p>
       {signIn.value && (
         <p role="alert">
           <Status level="bad">{signIn.value}</Status>
@@ -35,8 +41,8 @@ export function SignIn() {
       <button type="submit" class="primary">
         {token.value ? "Sign in again" : "Sign in"}
       </button>
-      <p class="hint">The token stays in this browser tab until you close it. To create one:</p>
-      <Command text="ringmaster access token NAME --role viewer" />
+      <p class="hint">The token stays in this browser tab until you close it. To create one, run this on a node's machine:</p>
+      <Command text={cli("access token NAME --role viewer")} />
     </form>
   );
 }

@@ -1,7 +1,8 @@
 import { get, may, query } from "../api";
 import { health, pausedWork } from "../cluster";
+import { cli } from "../commands";
 import { number, plural, shell, visible } from "../format";
-import { Ago, Command, Due, Empty, Fact, Failure, type Level, Mark, Panel, Status, Text, cli, useLoad, useRefresh } from "../parts";
+import { Ago, Command, Due, Empty, Fact, Failure, type Level, Mark, Panel, Status, Text, useLoad, useRefresh } from "../parts";
 import { path } from "../router";
 import { type Column, Table } from "../table";
 import { pageOf } from "../workflows/data";

@@ -1,7 +1,8 @@
 import { useSignal } from "@preact/signals";
-import { get, may, query } from "../api";
+import { get, may, polling, query } from "../api";
+import { cli } from "../commands";
 import { clock, number, plural, shell } from "../format";
-import { Ago, Command, Empty, Failure, Mark, Panel, Text, cli, useLoad, useRefresh } from "../parts";
+import { Ago, Command, Empty, Failure, Mark, Panel, Text, useLoad, useRefresh } from "../parts";
 import { go, parameters, path, setParameters } from "../router";
 import { type Column, Table } from "../table";
 import { Attributes, hasAttributes } from "../workflows/attributes";
@@ -151,7 +152,7 @@ function Runs({ kind, filter }: { kind: string; filter: Filter }) {
   const pages = useSignal<string[]>([]);
   const after = pages.value.at(-1);
   const url = `/v1${path("workflows", kind)}${query({ ...filter, limit: pageSize, after })}`;
-  const list = useLoad<RunList>(url, (signal) => get(url, { signal }));
+  const list = useLoad<RunList>(url, (signal) => get(url, { signal, headers: polling }));
   useRefresh(list, 3000);
   const next = list.data?.next;
   const turn = (label: string, to: string[]) => (

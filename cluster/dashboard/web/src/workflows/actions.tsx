@@ -2,8 +2,9 @@
 import { type Signal, signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { get, may, newKey, post } from "../api";
+import { cli } from "../commands";
 import { shell, visible } from "../format";
-import { Failure, Text, cli, confirm, useLoad } from "../parts";
+import { Failure, Text, confirm, useLoad } from "../parts";
 import type { Schema } from "../types";
 import { runPath } from "./data";
 import { template } from "./template";
@@ -18,10 +19,10 @@ export interface Subject {
 }
 
 /** mayChange reports whether to offer a retry or a cancellation. */
-export const mayChange = (info: Run) => !info.ended && (may("call") || may("operate"));
+export const mayChange = ({ kind, info }: Subject) => !info.ended && (may("call", kind) || may("operate", kind));
 
 const short = (text: string) => visible(text.length > 60 ? `${text.slice(0, 60)}…` : text);
-const command = (verb: string, { kind, info }: Subject, args = "") => cli(`workflow ${verb} ${shell(`${kind}/${info.id}`)}${args}`);
+export const command = (verb: string, { kind, info }: Subject, args = "") => cli(`workflow ${verb} ${shell(`${kind}/${info.id}`)}${args}`);
 
 // A request that fails may have changed the run, so it loads again in any case.
 const send = (run: Subject, action: string, body: string, headers = {}) => post<Run>(`${runPath(run.kind, run.info.id)}/${action}`, body, { headers }).finally(run.changed);
@@ -36,6 +37,16 @@ export function retryParked(run: Subject) {
       const { status } = await send(run, "retry", "{}");
       return status === "parked" ? "The run is still parked." : `The run continued. Its status is ${spaced(status)}.`;
     },
+  });
+}
+
+export function restoreTimer(run: Subject) {
+  confirm({
+    title: "Retry the run?",
+    stake: <p>The run ends its steps that are overdue, continues, and sets its timer again. No step runs twice.</p>,
+    command: command("retry", run),
+    verb: "Retry",
+    run: async () => `The run continued. Its status is ${spaced((await send(run, "retry", "{}")).status)}.`,
   });
 }
 

@@ -1,7 +1,8 @@
 // Loads runs, and knows which actors are runs.
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import { useRef } from "preact/hooks";
-import { ApiError, get, query } from "../api";
+import { ApiError, get, onUserChange, query } from "../api";
+import { about, members } from "../cluster";
 import { type Loaded, useLoad, useRefresh } from "../parts";
 import { path } from "../router";
 import type { Run, Step, Timeline, Workflow } from "./types";
@@ -14,28 +15,31 @@ export function runPath(kind: string, id: string): string {
 }
 
 const kinds = signal<string[]>([]);
-let asked = false;
+/** program changes when the node that the page reads from may run another program, and asked is its value at the last request. */
+const program = computed(() => `${about.value?.node_id} ${members.value.find((m) => m.node_id === about.value?.node_id)?.started}`);
+let asked = "";
+onUserChange(() => {
+  kinds.value = [];
+  asked = "";
+});
 
-/** mapWorker matches the key of an actor that runs items of a map. */
-const mapWorker = /^map:[0-9a-f-]{36}:\d+$/;
-
-/** isRun reports whether an actor is a run. The first call loads the workflows, and its component renders again then. */
-export function isRun(kind: string, key: string): boolean {
-  if (!asked) {
-    asked = true;
-    get<{ workflows: Workflow[] }>("/v1/workflows").then(
-      (reply) => {
-        kinds.value = reply.workflows.map((w) => w.kind);
-      },
-      () => {
-        setTimeout(() => {
-          asked = false;
-        }, 10_000);
-      },
-    );
-  }
-  return kinds.value.includes(kind) && !key.startsWith("schedule:") && !mapWorker.test(key);
+export async function loadWorkflows() {
+  kinds.value = (await get<{ workflows: Workflow[] }>("/v1/workflows")).workflows.map((w) => w.kind);
 }
+
+/** isWorkflow loads the workflows when it needs them, and its component renders again then. */
+export function isWorkflow(kind: string): boolean {
+  if (asked !== program.value) {
+    asked = program.value;
+    loadWorkflows().catch(() => setTimeout(() => (asked = ""), 10_000));
+  }
+  return kinds.value.includes(kind);
+}
+
+/** isMapWorker reports whether a key is that of an actor that runs items of a map. */
+export const isMapWorker = (key: string) => /^map:[0-9a-f-]{36}:\d+$/.test(key);
+
+export const isRun = (kind: string, key: string) => isWorkflow(kind) && !key.startsWith("schedule:") && !isMapWorker(key);
 
 /** pageOf is the page of an actor given as KIND/KEY. That of a run shows a step, given by name or ID. */
 export function pageOf(actor: string, step?: string): string {
@@ -90,7 +94,10 @@ async function update(url: string, old: Timeline, before: number, signal: AbortS
   return trimmed({ ...page, input: old.input, offset: old.offset, steps: [...ended, ...page.steps].slice(0, before - old.offset) });
 }
 
-/** useTimeline loads a run with its newest steps, or those before a position, and keeps them current until the run ends. */
+/** endedMs is the pause between two loads of a run that has ended. It can still be deleted, or started again. */
+const endedMs = 15_000;
+
+/** useTimeline loads a run with its newest steps, or those before a position, and keeps them current. */
 export function useTimeline(kind: string, id: string, before = newest): Loaded<Timeline> {
   const last = useRef<{ before: number; timeline: Timeline }>(undefined);
   const timeline = useLoad<Timeline>(`timeline ${before}`, async (signal) => {
@@ -100,6 +107,6 @@ export function useTimeline(kind: string, id: string, before = newest): Loaded<T
     return last.current.timeline;
   });
   const refused = timeline.error instanceof ApiError && [400, 403, 404].includes(timeline.error.status);
-  useRefresh(timeline, timeline.data?.info.ended || refused ? undefined : 1000);
+  useRefresh(timeline, refused ? undefined : timeline.data?.info.ended ? endedMs : 1000);
   return timeline;
 }

@@ -1,10 +1,10 @@
 // What the tasks of a run report, live.
-import { signal, useSignal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ApiError, query } from "../api";
+import { base, query } from "../api";
 import { clock, number } from "../format";
 import { Failure, Panel } from "../parts";
-import { events } from "../sse";
+import { type ServerEvent, keepFollowing } from "../sse";
 import { runPath } from "./data";
 import { StepLink } from "./step";
 import type { Packed, Report } from "./types";
@@ -13,14 +13,8 @@ import { Lines } from "./words";
 /** The panel keeps the newest reportsMax reports, and charactersMax of each. */
 const [reportsMax, charactersMax] = [500, 1000];
 
-/** renderMs is the least time between two renderings, and retryMs the pause before a stream resumes. */
-const [renderMs, retryMs] = [100, 1000];
-
-/** A hidden page closes its stream, because a browser opens only six connections to a node over HTTP/1.1. */
-const hidden = signal(document.hidden);
-document.addEventListener("visibilitychange", () => {
-  hidden.value = document.hidden;
-});
+/** renderMs is the least time between two renderings. */
+const renderMs = 100;
 
 type Line = Omit<Report, "message"> & { text: string };
 
@@ -29,22 +23,6 @@ function textOf({ "@type": _, ...fields }: Packed): string {
   const values = Object.values(fields);
   const text = values.length === 1 && typeof values[0] === "string" ? values[0] : `${JSON.stringify(fields)}\n`;
   return text.length > charactersMax ? `${text.slice(0, charactersMax)}…\n` : text;
-}
-
-/** follow passes on each report until the run ends. It resumes after failures, and throws only if the node refuses. */
-async function follow(url: string, abort: AbortSignal, take: (r: Report) => void) {
-  for (let after = ""; !abort.aborted; await new Promise((done) => setTimeout(done, retryMs))) {
-    try {
-      for await (const e of events(url + query({ after, last: reportsMax }), { signal: abort })) {
-        if (e.type === "done") return;
-        if (e.type !== "message") break;
-        after = e.id;
-        take(JSON.parse(e.data) as Report);
-      }
-    } catch (error) {
-      if (error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429) throw error;
-    }
-  }
 }
 
 /** attemptsOf groups lines by their attempt. A gap in the numbers ends all groups, so no text hides one. */
@@ -65,22 +43,24 @@ export function Progress({ kind, id }: { kind: string; id: string }) {
   const shown = useSignal<Line[]>([]);
   const error = useSignal<unknown>(undefined);
   useEffect(() => {
-    if (hidden.value) return;
     const control = new AbortController();
     let lines: Line[] = [];
     const timer = setInterval(() => {
       if (lines.length > 0) shown.value = lines;
     }, renderMs);
-    follow(`${runPath(kind, id)}/progress`, control.signal, ({ message, ...report }) => {
+    const take = ({ type, data }: ServerEvent) => {
+      if (type !== "message") return type !== "done";
+      const { message, ...report } = JSON.parse(data) as Report;
       lines = [...lines.slice(1 - reportsMax), { ...report, text: textOf(message) }];
-    }).catch((e) => {
-      error.value = e;
-    });
+      return true;
+    };
+    const request = (after: string) => ({ path: `${runPath(kind, id)}/progress${query({ after, last: reportsMax })}` });
+    keepFollowing(request, control.signal, take, (e) => (error.value = e));
     return () => {
       clearInterval(timer);
       control.abort();
     };
-  }, [kind, id, hidden.value]);
+  }, [kind, id, base.value]);
   const lines = shown.value;
   if (lines.length === 0) return null;
   return (

@@ -43,7 +43,7 @@ export function LastError({ of: s, task }: { of: Step; task?: Task }) {
 }
 
 export function StepActions({ run, step: s }: { run: Subject; step: Step }) {
-  if (s.status !== "open" || s.cancelSent || !mayChange(run.info)) return null;
+  if (s.status !== "open" || s.cancelSent || !mayChange(run)) return null;
   return (
     <span class="actions">
       {(s.type === "task" || (s.compensates && s.dueTime)) && (

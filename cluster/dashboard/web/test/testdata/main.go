@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/approval/approvalpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/examples/room"
 )
 
 type (
@@ -51,15 +52,21 @@ var (
 
 func main() {
 	patient := actors.TaskPolicy{MaxAttempts: 5, Backoff: time.Hour}
-	cmd.Main(counter.Behavior(), approval.Behavior(approval.Discard), mailer(patient),
+	behaviors := []*actors.Behavior{
+		counter.Behavior(), room.Behavior(), approval.Behavior(approval.Discard), mailer(patient), probe(),
 		wallet(os.Getenv("RINGMASTER_RELEASE") == badRelease),
-		workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
-			actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
-			actors.DoWith(charge, patient, provide), actors.Do(release, provide)),
 		workflow.Define(agent, research, workflow.Accept(hint), workflow.Progress[text](think),
 			actors.Do(think, answer), actors.Do(fetch, download)),
 		workflow.Define(batch, repeat, workflow.Accept(next),
-			actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })))
+			actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })),
+	}
+	if os.Getenv("WITHOUT_TRIPS") == "" {
+		behaviors = append(behaviors, workflow.Define(errand, runErrand),
+			workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
+				actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
+				actors.DoWith(charge, patient, provide), actors.Do(release, provide)))
+	}
+	cmd.Main(behaviors...)
 }
 
 // mailer has an internal command, and a task that fails for "nobody".
