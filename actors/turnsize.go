@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// TurnBytesMax is the maximum size of a turn's new state, reply and effects together, in bytes.
-// A turn is replicated as one message between nodes, of at most 16 MiB. [MaxState], [MaxReply],
+// TurnBytesMax is the maximum size of a turn's new state, reply and effects together, in bytes. The index entries that the turn
+// adds and removes must fit in too. A turn is replicated as one message between nodes, of at most 16 MiB. [MaxState], [MaxReply],
 // [MaxValue] and [MaxEffects] cannot raise this limit. The turns that a forwarded reply passes may have half of it, 7.5 MiB.
 const TurnBytesMax = 15 << 20
 

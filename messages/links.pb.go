@@ -208,7 +208,9 @@ type LinkHello struct {
 	// The newest feature level that the sender's program supports; 0: the same as level.
 	NewestLevel uint32 `protobuf:"varint,120,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
 	// The sender's program pings rarely on links without messages, and allows that on the links that it accepts.
-	Rests         bool `protobuf:"varint,121,opt,name=rests,proto3" json:"rests,omitempty"`
+	Rests bool `protobuf:"varint,121,opt,name=rests,proto3" json:"rests,omitempty"`
+	// The largest record with a log entry that the sender accepts; 0: no more than any other record.
+	EntryBytes    uint32 `protobuf:"varint,122,opt,name=entry_bytes,json=entryBytes,proto3" json:"entry_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -360,6 +362,13 @@ func (x *LinkHello) GetRests() bool {
 		return x.Rests
 	}
 	return false
+}
+
+func (x *LinkHello) GetEntryBytes() uint32 {
+	if x != nil {
+		return x.EntryBytes
+	}
+	return 0
 }
 
 // DeclaredSchedule is a schedule that a behavior declares.
@@ -854,7 +863,7 @@ var File_links_proto protoreflect.FileDescriptor
 const file_links_proto_rawDesc = "" +
 	"\n" +
 	"\vlinks.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xa1\x04\n" +
+	"ringmaster\x1a\tlog.proto\"\xc2\x04\n" +
 	"\tLinkHello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12!\n" +
 	"\fprotocol_min\x18\x02 \x01(\rR\vprotocolMin\x12\x1d\n" +
@@ -875,7 +884,9 @@ const file_links_proto_rawDesc = "" +
 	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\x12:\n" +
 	"\tschedules\x18n \x03(\v2\x1c.ringmaster.DeclaredScheduleR\tschedules\x12!\n" +
 	"\fnewest_level\x18x \x01(\rR\vnewestLevel\x12\x14\n" +
-	"\x05rests\x18y \x01(\bR\x05rests\"f\n" +
+	"\x05rests\x18y \x01(\bR\x05rests\x12\x1f\n" +
+	"\ventry_bytes\x18z \x01(\rR\n" +
+	"entryBytes\"f\n" +
 	"\x10DeclaredSchedule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -145,6 +146,9 @@ type Config struct {
 	QueueBytes int
 	// FrameBytes limits one envelope. Default: 16 MiB; a raft batch has at most 4.
 	FrameBytes int
+	// EntryBytes replaces FrameBytes for an envelope with a log entry, because its group can't continue without it. Masters refuse
+	// the turns that would need this, but a log may already have one. Default: 512 MiB, more than any transaction can write.
+	EntryBytes int
 	// ElementsMax limits the fields and elements of one received message, because an
 	// empty element takes 2 bytes on the wire and 50 in memory. Default: 524288. The
 	// largest table, with 4096 partitions of 9 replicas that all move by an approved
@@ -165,9 +169,10 @@ const MaxSkew = 1
 // typesMax limits Config.Types and the types that a peer may announce.
 const typesMax = 1024
 
-// The defaults of Config.FrameBytes and Config.ElementsMax.
+// The defaults of Config.FrameBytes, Config.EntryBytes and Config.ElementsMax.
 const (
-	frameBytes  = 16 << 20
+	frameBytes  = protocol.MessageBytesMax
+	entryBytes  = 512 << 20
 	elementsMax = 1 << 19
 )
 
@@ -187,6 +192,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.BackoffMax = cmp.Or(c.BackoffMax, time.Second)
 	c.QueueBytes = cmp.Or(c.QueueBytes, 64<<20)
 	c.FrameBytes = cmp.Or(c.FrameBytes, frameBytes)
+	c.EntryBytes = cmp.Or(c.EntryBytes, entryBytes)
 	c.ElementsMax = cmp.Or(c.ElementsMax, elementsMax)
 	c.PeersMax = cmp.Or(c.PeersMax, 1024)
 	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, 4096)

@@ -158,6 +158,7 @@ func (t *Transport) hello(want string, lane Lane) *messages.LinkHello {
 		Level:       skewLevel(t.config.Level),
 		NewestLevel: t.config.Level,
 		Rests:       true,
+		EntryBytes:  uint32(t.config.EntryBytes),
 		Behaviors:   t.config.Behaviors,
 		Schedules:   t.config.Schedules,
 	}

@@ -78,8 +78,8 @@ func (p *peer) isUp() bool {
 }
 
 // up marks the lane as connected.
-func (l *lane) up() {
-	l.queue.accept()
+func (l *lane) up(k *link) {
+	l.queue.accept(int(k.hello.GetEntryBytes()))
 	if l.kind == Fast {
 		l.peer.setState(peerUp, nil)
 	}

@@ -54,6 +54,8 @@ type queue struct {
 	bytes int
 	// refuse is why new messages are refused; 0: they are accepted.
 	refuse Reason
+	// entryMax is the Config.EntryBytes of the peer at its last connection.
+	entryMax int
 }
 
 // batch is what a writer took from a queue.
@@ -95,23 +97,29 @@ func (q *queue) push(target, sender string, m proto.Message, frames *protocol.Sp
 	}
 	// The maximum size of the record, with both names in full.
 	most := size + len(target) + len(sender) + recordOverhead
-	if most > q.frameMax {
+	oversized := most > q.frameMax
+	if oversized && frames == nil {
 		return DropTooLarge
 	}
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.refuse != 0 {
+	kind := byte(kindEnvelope)
+	switch {
+	case q.refuse != 0:
 		return q.refuse
-	}
-	if q.bytes+most > q.bytesMax {
+	case oversized && most > q.entryMax:
+		return DropTooLarge
+	case oversized && q.bytes <= q.frameMax: // so one at a time; it may exceed the queue, which only refers to its data
+		kind = kindEntry
+	case oversized || q.bytes+most > q.bytesMax:
 		return DropFull
 	}
 	last := q.room(most - shared)
 	var scratch [2*nameMax + recordOverhead]byte
 	header := q.enc.header(scratch[:0], number, target, sender)
 	before := last.Len()
-	if !appendEnvelope(last, header, m, frames, size) {
+	if !appendEnvelope(last, kind, header, m, frames, size) {
 		q.enc.undo()
 		return DropInvalid
 	}
@@ -139,9 +147,9 @@ func (q *queue) room(size int) *protocol.SpliceBuffer {
 
 // appendEnvelope appends a record to a chunk with enough space. It fails, and appends nothing, for
 // messages that protobuf cannot encode, or that changed since their size was computed.
-func appendEnvelope(chunk *protocol.SpliceBuffer, header []byte, m proto.Message, frames *protocol.SpliceBuffer, size int) bool {
+func appendEnvelope(chunk *protocol.SpliceBuffer, kind byte, header []byte, m proto.Message, frames *protocol.SpliceBuffer, size int) bool {
 	b := binary.AppendUvarint(chunk.Own, uint64(1+len(header)+size))
-	b = append(append(b, kindEnvelope), header...)
+	b = append(append(b, kind), header...)
 	end := len(b) + size
 	b, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(b, m)
 	if frames != nil {
@@ -195,10 +203,10 @@ func (q *queue) clear(refuse Reason) (dropped int) {
 	return dropped
 }
 
-// accept accepts messages again after clear refused them.
-func (q *queue) accept() {
+// accept accepts messages again after clear refused them. entryMax is the peer's limit.
+func (q *queue) accept(entryMax int) {
 	q.mu.Lock()
-	q.refuse = 0
+	q.refuse, q.entryMax = 0, entryMax
 	q.mu.Unlock()
 }
 

@@ -38,6 +38,7 @@ func (t *Transport) receive(in *inbound) error {
 		acks.silence += restMax
 	}
 	records := newRecordReader(acks, t.config.FrameBytes, readBuffer)
+	records.entryMax = t.config.EntryBytes
 	for {
 		kind, body, err := records.next()
 		if err != nil {
@@ -47,7 +48,7 @@ func (t *Transport) receive(in *inbound) error {
 		case kindPing:
 			number, _ := binary.Uvarint(body)
 			err = acks.send(number)
-		case kindEnvelope:
+		case kindEnvelope, kindEntry:
 			err = r.deliver(body)
 		}
 		if err != nil {

@@ -22,6 +22,8 @@ const (
 	kindAck = 2
 	// kindEnvelope, from the dialer.
 	kindEnvelope = 3
+	// kindEntry is kindEnvelope for a log entry that exceeds Config.FrameBytes. The accepter's hello must allow it.
+	kindEntry = 4
 )
 
 // readBuffer is how much is read at once. Records that fit are decoded in place.
@@ -33,6 +35,8 @@ var errTooLarge = errors.New("record too large")
 type recordReader struct {
 	r   *bufio.Reader
 	max int
+	// entryMax replaces max for kindEntry.
+	entryMax int
 	// large holds the last returned record if it does not fit into the reader's buffer. It is from largeBuffers.
 	large *[]byte
 	// unread is the size of the last returned record, which is still in the buffer.
@@ -57,7 +61,7 @@ func (r *recordReader) next() (kind byte, body []byte, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if length == 0 || length > uint64(r.max) {
+	if length == 0 || (length > uint64(r.max) && !r.isEntry(length)) {
 		return 0, nil, fmt.Errorf("%w: %d bytes, the limit is %d", errTooLarge, length, r.max)
 	}
 	var record []byte
@@ -76,6 +80,15 @@ func (r *recordReader) next() (kind byte, body []byte, err error) {
 		return 0, nil, err
 	}
 	return record[0], record[1:], nil
+}
+
+// isEntry reports whether the next record, whose length has been read, is a log entry within its limit.
+func (r *recordReader) isEntry(length uint64) bool {
+	if length > uint64(r.entryMax) {
+		return false
+	}
+	kind, err := r.r.Peek(1)
+	return err == nil && kind[0] == kindEntry
 }
 
 // readLarge allocates memory as the bytes arrive, not by the announced length.

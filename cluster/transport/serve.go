@@ -30,7 +30,7 @@ func (l *lane) serve(k *link) error {
 	}
 	failed := make(chan error, 1)
 	go func() { failed <- l.readAcks(k.conn, ping) }()
-	l.up()
+	l.up(k)
 	err := l.write(k.conn, ping, failed)
 	k.conn.Close()
 	if err != nil {

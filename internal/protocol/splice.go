@@ -6,6 +6,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// MessageBytesMax is the size of the largest message that every release carries between nodes.
+const MessageBytesMax = 16 << 20
+
 // SpliceBuffer is a byte sequence whose large parts are shared by reference instead of copied. Log
 // entries reach the sockets of all slaves this way. The zero value is empty.
 type SpliceBuffer struct {

@@ -102,6 +102,35 @@ type Turn struct {
 	parked bool
 }
 
+// effectOverhead is about what an effect takes besides its key and its payload.
+const effectOverhead = 64
+
+// Bytes estimates the size of the turn's reply and effects.
+func (t *Turn) Bytes() int {
+	e := &t.Effects
+	n := len(e.Reply) + len(e.State) + len(e.Sample) +
+		effectOverhead*(len(e.Buckets)+len(e.Sends)+len(e.Atomic)+len(e.Timers)+len(e.Events)+len(e.Works))
+	for _, w := range e.Buckets {
+		n += len(w.GetKey()) + len(w.GetValue())
+	}
+	for _, s := range e.Sends {
+		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload())
+	}
+	for _, s := range e.Atomic {
+		n += len(s.GetKey()) + len(s.GetPayload())
+	}
+	for _, c := range e.Timers {
+		n += len(c.GetName()) + len(c.GetTimer().GetPayload())
+	}
+	for _, v := range e.Events {
+		n += len(v.GetPayload())
+	}
+	for _, task := range e.Works {
+		n += len(task.GetPayload()) + len(task.GetIfFailed().GetPayload())
+	}
+	return n
+}
+
 // Panic is a recovered panic of a handler.
 type Panic struct {
 	Value any

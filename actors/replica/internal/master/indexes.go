@@ -1,6 +1,7 @@
 package master
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -100,6 +101,57 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 		}
 		if exists {
 			ix.changeEntry(x, ix.pipeline.open, apply.IndexPut, a.ID.Key, done.State)
+		}
+	}
+}
+
+// changedBytes returns at least the size of the changes that record will add for a turn, also if a build reaches the actor
+// before that. It computes the entries only if they could take more than exactFrom bytes.
+func (ix *indexes) changedBytes(a *activation, done *actors.Effects, exactFrom int) int {
+	if len(ix.all)+len(ix.missing) == 0 || (!done.Deleted && !writesState(a, done)) {
+		return 0
+	}
+	perEntry := len(a.ID.Kind) + indexChangeOverhead + 2 // see rows.IndexEntryKey
+	size := 0
+	for fields := range ix.fieldsOf(a.ID.Kind) {
+		size += index.BytesMax(fields, a.ID.Key, a.state, perEntry) + index.BytesMax(fields, a.ID.Key, done.State, perEntry)
+	}
+	if size <= exactFrom {
+		return size
+	}
+	var states [][]byte
+	if a.version > 0 {
+		states = append(states, a.state)
+	}
+	if !done.Deleted {
+		states = append(states, done.State)
+	}
+	size = 0
+	for fields := range ix.fieldsOf(a.ID.Kind) {
+		if len(states) == 2 && index.Unchanged(fields, a.state, done.State) {
+			continue
+		}
+		for _, state := range states {
+			for entry := range index.Entries(0, fields, a.ID.Key, state) {
+				size += len(entry) + perEntry
+			}
+		}
+	}
+	return size
+}
+
+// fieldsOf iterates over the indexes of a kind, including the missing ones.
+func (ix *indexes) fieldsOf(kind string) iter.Seq[[]*messages.IndexField] {
+	return func(yield func([]*messages.IndexField) bool) {
+		for _, x := range ix.all {
+			if x.row.GetKind() == kind && !yield(x.row.GetFields()) {
+				return
+			}
+		}
+		for _, x := range ix.missing[kind] {
+			if !yield(x.Fields) {
+				return
+			}
 		}
 	}
 }

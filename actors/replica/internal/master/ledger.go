@@ -68,6 +68,8 @@ type turn struct {
 	askUsage askUsage
 	// reports are the warnings of its handler's last run.
 	reports []func()
+	// size is set once the handler has returned.
+	size turnSize
 	transactionPart
 }
 

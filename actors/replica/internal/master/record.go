@@ -40,7 +40,7 @@ type recorder struct {
 }
 
 // These estimate, in bytes, what the parts of an entry take besides their keys and payloads.
-// An entry is closed by its estimated size, and must never be larger than a link carries.
+// An entry is closed by its estimated size; see entry_size.go for the bound.
 const (
 	turnOverhead        = 96
 	bucketOverhead      = 32
@@ -56,6 +56,7 @@ const (
 // record adds the effects of a turn to the open entry. The reply waits for its commit.
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
 	rc.pipeline.makeWay(a.ID)
+	rc.pipeline.makeRoom(t)
 	a.readLocks = nil // only an expiry gets here in spite of them
 	if t.Atomic.GetForward() {
 		rc.startForwarded(t, reply)
@@ -168,7 +169,7 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	}
 	size := 0
 	for _, w := range e.GetBuckets() {
-		size += len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
+		size += len(w.GetBucket()) + len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
 	}
 	a.effectBytes += size
 	return size

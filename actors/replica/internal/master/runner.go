@@ -326,7 +326,11 @@ func (rn *runner) finished(run *turnRun) {
 	refused := false // the later turns have seen discarded effects
 	for i := run.taken; i < len(run.requests); i++ {
 		t, done := run.requests[i], &run.Turns[i]
-		switch refusal := rn.refuseEffects(a, t, done); {
+		refusal := rn.refuseEffects(a, t, done)
+		if refusal == nil && !refused {
+			refusal = rn.refuseOversized(a, t, done)
+		}
+		switch {
 		case refusal != nil:
 			rn.active.release(a)
 			rn.answerFailure(t, refusal)

@@ -29,14 +29,14 @@ import (
 // segments: it takes the steps for each actor, and stores their answers. This master stores only that of the segment's first turn.
 // Nobody can ask for the others, because their senders are decided in the same entry.
 
-// heldBytesMax limits the held turns of a segment. Together with the last turn, they must fit into one entry.
+// heldBytesMax limits the held turns of a segment, with their changes of indexes. Together with the last turn, they must fit into one entry.
 const heldBytesMax = 512 << 10
 
 // hold takes step 1 for a prepared turn. It returns false if the segment ends with that turn.
 func (ts *transactions) hold(p *preparedTurn) bool {
 	t := p.turn
 	next := p.row.GetSends()[0]
-	p.segmentBytes = p.bytes + len(next.GetPayload()) // the receiver's turn repeats the payload
+	p.segmentBytes = p.bytes + t.size.indexes + len(next.GetPayload()) // the receiver's turn repeats the payload
 	if t.Atomic.GetForward() {
 		p.segmentBytes += len(p.row.GetTurn().GetReply()) // an earlier turn repeats the reply
 	}
@@ -236,6 +236,7 @@ func (ts *transactions) recordLastSegment(a *activation, last *turn, done *actor
 	}
 	commits := done.Rejection == nil
 	ts.makeWay(a, commits)
+	ts.pipeline.makeRoom(last)
 	ts.openEntry(held, commits)
 	ts.plantedLocalTurnsApart()
 
@@ -258,6 +259,7 @@ func (ts *transactions) openEntry(last *preparedTurn, commits bool) {
 		ts.makeWay(p.act, commits)
 	}
 	ts.pipeline.makeWayForOrigins()
+	ts.pipeline.makeRoom(last.turn)
 	// The entry must have room for the turns now. A single turn may overfill it, like any other.
 	b := ts.pipeline.open
 	several := last.held || last.turn.sender != nil

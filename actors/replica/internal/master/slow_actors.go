@@ -47,8 +47,9 @@ func (rn *runner) checkSlowTurn(a *activation, ran uint64) {
 // runner.finished, which holds back the turns behind them.
 func (rn *runner) takeFinished(run *turnRun) {
 	for end := run.Current(); run.taken < end && rn.mode.Allows(shared.ActivityRecord); run.taken++ {
-		done := &run.Turns[run.taken]
-		refused := rn.refuseEffects(run.act, run.requests[run.taken], done) != nil || rn.mayCancelUnloaded(run.act, done)
+		t, done := run.requests[run.taken], &run.Turns[run.taken]
+		refused := rn.refuseEffects(run.act, t, done) != nil || rn.refuseOversized(run.act, t, done) != nil ||
+			rn.mayCancelUnloaded(run.act, done)
 		if refused || (done.Err != nil && done.Delivery != nil) {
 			return
 		}

@@ -43,8 +43,7 @@ type peer struct {
 
 const (
 	// frameMax closes a frame early, so that the receiver can begin with it. Only a frame with a
-	// single message is much larger: an entry has up to Limits.EntryBytes and one turn more, of at
-	// most actors.TurnBytesMax.
+	// single message is much larger; master/entry_size.go limits it.
 	frameMax = 512 << 10
 	// shareFrom is the size from which a frame refers to an entry's data. Copying a smaller entry
 	// costs less than the separate writes that it would need on an encrypted link.
