@@ -2,6 +2,7 @@ package actors
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"log/slog"
 	"slices"
@@ -315,7 +316,7 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 	}
 	next, err := a.encoder(state, a.last)
 	if err == nil {
-		err = proto.CheckInitialized(state)
+		err = cmp.Or(proto.CheckInitialized(state), a.checkStateDepth(state, next))
 	}
 	if err != nil {
 		return nil, failed(err, "%s of %s: the new state does not encode: %s", m.Name, a.id, plainText(err))
@@ -355,7 +356,7 @@ func (a *Activation) unchanged() bool {
 
 func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
 	reply, err := a.encode(rep)
-	if err != nil {
+	if err != nil && !(errors.Is(err, protocol.ErrTooDeep) && a.mayShowDeepState()) {
 		return nil, failed(err, "%s of %s: the reply does not encode: %s", m.Name, a.id, plainText(err))
 	}
 	if limit := a.behavior.replyBytesMax; len(reply) > limit {

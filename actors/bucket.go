@@ -176,7 +176,7 @@ func (b Bucket[V]) scan(from Reader, low, high string, reverse bool) iter.Seq2[s
 
 func (b Bucket[V]) decode(r *bucketReader, key string, data []byte) V {
 	v := messageType[V]().New().Interface()
-	if err := proto.Unmarshal(data, v); err != nil {
+	if err := protocol.DecodeStored(data, v); err != nil {
 		r.fail("bucket %q: the entry %q is not a %s: %s; was it written by another bucket of this name?",
 			b.name, key, v.ProtoReflect().Descriptor().FullName(), plainText(err))
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -285,7 +286,7 @@ func (e *Event) Decode(into proto.Message) error {
 	if name := into.ProtoReflect().Descriptor().FullName(); string(name) != e.Type {
 		return fmt.Errorf("the event is a %s, not a %s", e.Type, name)
 	}
-	return proto.Unmarshal(e.Payload, into)
+	return protocol.DecodeStored(e.Payload, into)
 }
 
 // Message returns the event's message, for a type switch. Its type must be linked into the
@@ -296,7 +297,7 @@ func (e *Event) Message() (proto.Message, error) {
 		return nil, fmt.Errorf("the event's type %s is not part of this program: %w", e.Type, err)
 	}
 	m := t.New().Interface()
-	return m, proto.Unmarshal(e.Payload, m)
+	return m, protocol.DecodeStored(e.Payload, m)
 }
 
 // Watch iterates over the events of one actor or, with an empty key, of all actors of a kind.

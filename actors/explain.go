@@ -73,7 +73,7 @@ func (x *explainer) root() *Error {
 func (x *explainer) message(path string, md protoreflect.MessageDescriptor) *Error {
 	x.depth++
 	defer func() { x.depth-- }()
-	if x.depth > messageDepthMax || wellKnown(md) {
+	if x.depth > RequestDepthMax || wellKnown(md) {
 		x.skip()
 		return nil
 	}

@@ -17,7 +17,7 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 		m.Internal = c.internal
 		m.run = func(a *Activation, in Input) (effects Effects, err error) {
 			req := m.Request.New().Interface().(Req)
-			if err := decodePayload(m, in.Payload, req); err != nil {
+			if err := decodePayload(m, &in, req); err != nil {
 				return Effects{}, err
 			}
 			m.setKey(req, a.id.Key)
@@ -69,7 +69,7 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 		m.Query = true
 		m.run = func(a *Activation, in Input) (effects Effects, err error) {
 			req := m.Request.New().Interface().(Req)
-			if err := decodePayload(m, in.Payload, req); err != nil {
+			if err := decodePayload(m, &in, req); err != nil {
 				return Effects{}, err
 			}
 			m.setKey(req, a.id.Key)
@@ -116,8 +116,8 @@ func newMethod[S, Req, Rep proto.Message](b *Behavior, kind, name string, noHand
 }
 
 // decodePayload decodes a request. It limits the nesting depth, which callers control.
-func decodePayload(m *Method, payload []byte, req proto.Message) error {
-	err := proto.UnmarshalOptions{RecursionLimit: messageDepthMax}.Unmarshal(payload, req)
+func decodePayload(m *Method, in *Input, req proto.Message) error {
+	err := proto.UnmarshalOptions{RecursionLimit: in.requestDepthMax()}.Unmarshal(in.Payload, req)
 	if err == nil {
 		return nil
 	}

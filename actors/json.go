@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -17,7 +16,7 @@ import (
 func (m *Method) DecodeJSON(data []byte) ([]byte, error) {
 	req := m.Request.New().Interface()
 	if len(bytes.TrimLeft(data, jsonSpace)) > 0 {
-		err := protojson.UnmarshalOptions{RecursionLimit: messageDepthMax}.Unmarshal(data, req)
+		err := protojson.UnmarshalOptions{RecursionLimit: RequestDepthMax}.Unmarshal(data, req)
 		if err != nil {
 			return nil, explainJSON(m, data, err)
 		}
@@ -35,7 +34,7 @@ func (m *Method) DecodeJSON(data []byte) ([]byte, error) {
 func (m *Method) EncodeJSON(reply []byte) ([]byte, error) {
 	rep := m.Reply.New().Interface()
 	name := m.Reply.Descriptor().FullName()
-	if err := proto.Unmarshal(reply, rep); err != nil {
+	if err := protocol.DecodeStored(reply, rep); err != nil {
 		return nil, fmt.Errorf("%s: the reply is not a %s: %w; caller and behavior have different contracts", m, name, err)
 	}
 	text, err := protocol.JSON(rep)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // PageBytesMax limits the states on one page of a list: 2 MiB. The page ends before the actor that
@@ -84,7 +86,7 @@ func CountWhere(ctx context.Context, d Directory, kind, filter string, values ..
 
 func decodeState[S proto.Message](id ActorID, stored []byte) (S, error) {
 	state := messageType[S]().New().Interface()
-	if err := proto.Unmarshal(stored, state); err != nil {
+	if err := protocol.DecodeStored(stored, state); err != nil {
 		var none S
 		return none, fmt.Errorf("the state of %s is not a %s: %w", id, state.ProtoReflect().Descriptor().FullName(), err)
 	}

@@ -213,6 +213,9 @@ func (a *Activation) upgrade(from uint64) (err error) {
 		}
 	}
 	next, err := a.encoder(a.state, a.last)
+	if err == nil {
+		err = a.checkStateDepth(a.state, next)
+	}
 	if err != nil {
 		return failed(err, "%s: its upgraded state does not encode: %s", a.id, plainText(err))
 	}

@@ -200,7 +200,7 @@ func (t *turn) Emit(event proto.Message) {
 		t.fail("Emit of a nil message")
 	}
 	name := event.ProtoReflect().Descriptor().FullName()
-	payload, err := encode(event)
+	payload, err := t.activation.encode(event)
 	if err != nil {
 		t.fail("Emit of a %s that does not encode: %s", name, plainText(err))
 	}

@@ -39,7 +39,7 @@ func (b *Behavior) defineBuiltins() {
 // saved must not run again.
 func (a *Activation) put(in Input) (Effects, error) {
 	step := &messages.PutStep{}
-	if err := decodePayload(in.Method, in.Payload, step); err != nil {
+	if err := decodePayload(in.Method, &in, step); err != nil {
 		return Effects{}, err
 	}
 	if err := a.checkPut(step); err != nil {
@@ -209,6 +209,9 @@ func (a *Activation) withState(step *messages.PutStep) (next *Activation, state 
 	err = decodePartial(step.GetState(), next.state)
 	if err == nil {
 		state, err = a.encoder(next.state, nil)
+	}
+	if err == nil && a.checkStateDepth(next.state, state) != nil {
+		return nil, nil, invalidf("%s: the given state can't be stored: %v", a.id, protocol.ErrTooDeep)
 	}
 	switch {
 	case err != nil:

@@ -50,7 +50,7 @@ func defineOwn[Req proto.Message](b *Behavior, name string, handle func(*turn, R
 	m := &Method{Kind: b.kind, Name: name, Internal: true, Request: messageType[Req](), Reply: messageType[Req](), behavior: b}
 	m.run = func(a *Activation, in Input) (Effects, error) {
 		req := m.Request.New().Interface().(Req)
-		if err := decodePayload(m, in.Payload, req); err != nil {
+		if err := decodePayload(m, &in, req); err != nil {
 			return Effects{}, err
 		}
 		t := &turn{actor: a.id, now: in.Now, activation: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired}

@@ -149,7 +149,7 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 	if err != nil {
 		t.fail("send of %s.%s: %w", to.kind, to.name, err)
 	}
-	payload, err := encode(msg)
+	payload, err := t.activation.encode(msg)
 	if err != nil {
 		t.fail("send of %s.%s: the message does not encode: %s", to.kind, to.name, plainText(err))
 	}

@@ -108,7 +108,7 @@ func (m *Method) setKey(req proto.Message, key string) {
 // fields and map entries differently each time. Equal requests have equal payloads.
 func (m *Method) DecodeBinary(data []byte) (req proto.Message, payload []byte, err error) {
 	req = m.Request.New().Interface()
-	if err := decodePayload(m, data, req); err != nil {
+	if err := decodePayload(m, &Input{Payload: data}, req); err != nil {
 		return nil, nil, err
 	}
 	payload, err = encode(req)

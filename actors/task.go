@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -115,7 +116,7 @@ func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...Task
 	if err := t.checkTask(task.kind, task.name, doneKind, doneName, &spec); err != nil {
 		t.fail("task %s: %w", task, err)
 	}
-	payload, err := encode(msg)
+	payload, err := t.activation.encode(msg)
 	if err != nil {
 		t.fail("task %s: the request does not encode: %s", task, plainText(err))
 	}
@@ -231,7 +232,7 @@ func DoWith[Req, Rep proto.Message](task Task[Req, Rep], policy TaskPolicy, do f
 		b.tasks[task.name] = &WorkMethod{Kind: b.kind, Name: task.name, Request: request, Result: result, Policy: policy, method: b.Method}
 		b.tasks[task.name].run = func(ctx context.Context, payload []byte) ([]byte, error) {
 			req := request.New().Interface()
-			if err := proto.Unmarshal(payload, req); err != nil {
+			if err := protocol.DecodeStored(payload, req); err != nil {
 				return nil, fmt.Errorf("task %s: its stored request is not a %s: %s", task, request.Descriptor().FullName(), plainText(err))
 			}
 			rep, err := do(ctx, req.(Req))

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // TaskLimit limits the attempts of a task in the whole cluster, also through failovers; see [Limit] and
@@ -60,7 +61,7 @@ func LimitBy[Req, Rep proto.Message](task Task[Req, Rep], key func(msg Req) stri
 				}
 			}()
 			req := request.New().Interface()
-			if err := proto.Unmarshal(payload, req); err != nil {
+			if err := protocol.DecodeStored(payload, req); err != nil {
 				return "", fmt.Errorf("the stored request is not a %s: %s", request.Descriptor().FullName(), plainText(err))
 			}
 			return key(req.(Req)), nil

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -127,7 +128,7 @@ func LastReport(ctx context.Context, msg proto.Message) (found bool, err error) 
 	if !found {
 		return false, nil
 	}
-	if err := proto.Unmarshal(payload, msg); err != nil {
+	if err := protocol.DecodeStored(payload, msg); err != nil {
 		return false, fmt.Errorf("actors.LastReport: the report is not a %s: %s",
 			msg.ProtoReflect().Descriptor().FullName(), plainText(err))
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Command is the token of a method that can change its actor. It carries no code: callers
@@ -96,7 +98,7 @@ func invoke[Req, Rep proto.Message](ctx context.Context, client Client, inv Invo
 
 func decodeReply[Rep proto.Message](data []byte, kind, method string, query bool) (Rep, error) {
 	rep := messageType[Rep]().New().Interface()
-	if err := proto.Unmarshal(data, rep); err != nil {
+	if err := protocol.DecodeStored(data, rep); err != nil {
 		var none Rep
 		return none, undecodable(err, kind+"."+method, string(rep.ProtoReflect().Descriptor().FullName()), query)
 	}

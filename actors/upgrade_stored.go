@@ -6,7 +6,7 @@ import "github.com/ringmaster/ringmaster/messages"
 // activation has upgraded, and applies [ExpireAfter]. The request names the version that its sender expects.
 func (a *Activation) storeUpgraded(in Input) (e Effects, err error) {
 	step := &messages.PutStep{}
-	if err := decodePayload(in.Method, in.Payload, step); err != nil {
+	if err := decodePayload(in.Method, &in, step); err != nil {
 		return Effects{}, err
 	}
 	b := a.behavior

@@ -6,6 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // typeURL returns the name of a message type in an Any.
@@ -21,6 +23,9 @@ func urlOf(m proto.Message) string {
 // pack encodes a message for the journal. A nil pointer means the empty message.
 func pack(m proto.Message) (*anypb.Any, error) {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	if err == nil {
+		err = protocol.CheckDepth(m, data)
+	}
 	return &anypb.Any{TypeUrl: urlOf(m), Value: data}, err
 }
 
@@ -29,7 +34,7 @@ func pack(m proto.Message) (*anypb.Any, error) {
 func unpack[M proto.Message](data []byte) (M, error) {
 	// Replays mostly decode. This takes half the time of protoreflect's New and a reset.
 	m := reflect.New(reflect.TypeFor[M]().Elem()).Interface().(M)
-	return m, proto.UnmarshalOptions{Merge: true}.Unmarshal(data, m)
+	return m, proto.UnmarshalOptions{Merge: true, RecursionLimit: protocol.StoredDepthMax}.Unmarshal(data, m)
 }
 
 // raw is a message of any type: an Empty keeps what it decodes as unknown fields, and encodes them

@@ -23,7 +23,7 @@ const anyDepthMax = 8
 const anyName = "google.protobuf.Any"
 
 // contents says what the messages of a type can contain, at any depth.
-type contents struct{ anAny, aMap bool }
+type contents struct{ anAny, aMap, aCycle bool }
 
 // knownContents caches contentsOf.
 var knownContents sync.Map
@@ -38,16 +38,22 @@ func contentsOf(d protoreflect.MessageDescriptor) contents {
 	return known.(contents)
 }
 
-func (c *contents) add(d protoreflect.MessageDescriptor, seen map[protoreflect.FullName]bool) {
-	if d == nil || seen[d.FullName()] {
+// add visits a type. enclosing has the types that were seen, and is true for those whose visit has not ended.
+func (c *contents) add(d protoreflect.MessageDescriptor, enclosing map[protoreflect.FullName]bool) {
+	if d == nil {
 		return
 	}
-	seen[d.FullName()] = true
+	if encloses, seen := enclosing[d.FullName()]; seen {
+		c.aCycle = c.aCycle || encloses
+		return
+	}
+	enclosing[d.FullName()] = true
 	c.anAny = c.anAny || d.FullName() == anyName || d.ExtensionRanges().Len() > 0
 	c.aMap = c.aMap || d.IsMapEntry()
 	for i := range d.Fields().Len() {
-		c.add(d.Fields().Get(i).Message(), seen)
+		c.add(d.Fields().Get(i).Message(), enclosing)
 	}
+	enclosing[d.FullName()] = false
 }
 
 // HoldsAny reports whether a message of a type can contain an Any.

@@ -110,10 +110,7 @@ func (d *describer) buckets(b *actors.Behavior) map[string]string {
 }
 
 // OfEngine reports whether a message is one of Ringmaster's own, which a program cannot change.
-func OfEngine(md protoreflect.MessageDescriptor) bool {
-	name := md.ParentFile().Package()
-	return name == "ringmaster" || name == "ringmaster.workflow"
-}
+func OfEngine(md protoreflect.MessageDescriptor) bool { return protocol.OfEngine(md) }
 
 // name returns the full name of a message, and adds the files of its whole proto package. A behavior
 // does not declare its events, but their types are usually there.

@@ -33,7 +33,7 @@ const timePerEntry, timePerByte = 500 * time.Microsecond, 250 * time.Nanosecond
 // readRun decodes an actor of a workflow's kind. It returns nil if the actor is a schedule or a worker of a map.
 func readRun(a *Actor) (*storedRun, error) {
 	r := &storedRun{ID: a.ID, State: &runpb.Run{}, stored: a.Stored(), buckets: a.Buckets}
-	if err := proto.Unmarshal(r.stored.State, r.State); err != nil {
+	if err := protocol.DecodeStored(r.stored.State, r.State); err != nil {
 		return nil, fmt.Errorf("decode the state: %w", err)
 	}
 	if r.State.GetInfo() == nil {

@@ -19,8 +19,6 @@ const (
 	// overdueAfter is how long a timer was due before the backup if it counts as failing. A node
 	// reports it sooner, but a backlog should not hide what the release breaks.
 	overdueAfter = 5 * time.Minute
-	// requestDepthMax is the nesting that handlers accept.
-	requestDepthMax = 100
 )
 
 // storedCall is the call of a method that a timer, send or task has stored.
@@ -77,7 +75,7 @@ func (r *Rehearsal) checkCall(c storedCall, report func(p Problem, err error)) *
 const keepFields = "Keep the numbers and types of the request's fields."
 
 func decodeRequest(as protoreflect.MessageType, payload []byte) error {
-	return proto.UnmarshalOptions{RecursionLimit: requestDepthMax}.Unmarshal(payload, as.New().Interface())
+	return protocol.DecodeStored(payload, as.New().Interface())
 }
 
 // reads reports whether a handler understands a message, perhaps of another type. A handler whose

@@ -34,10 +34,13 @@ func Encode(m proto.Message, previous []byte) ([]byte, error) {
 	encoded, ok := w.encode(m, previous)
 	w.reset()
 	writers.Put(w)
-	if !ok {
-		return library.MarshalAppend(nil, m)
+	if ok {
+		return encoded, nil
 	}
-	return encoded, nil
+	if err := (enclosing{}).check(m.ProtoReflect()); err != nil {
+		return nil, err
+	}
+	return library.MarshalAppend(nil, m)
 }
 
 // AppendField appends m as the field with this number of an enclosing message. It is Encode for a caller that has its

@@ -75,6 +75,7 @@ func (w *writer) message(b []byte, l *layout, p unsafe.Pointer, previous []byte)
 	}
 	if unknown := *(*[]byte)(unsafe.Add(p, l.unknown)); len(unknown) > 0 {
 		b = append(b, unknown...)
+		w.failed = w.failed || !wellFormed(unknown)
 	}
 	return b
 }
