@@ -35,6 +35,8 @@ type Request struct {
 	Evaluation bool
 	// AskBytes is the memory of the asks of its turn. Only the master uses it.
 	AskBytes int
+	// ResultBytes is the memory of its turn's result, likewise.
+	ResultBytes int
 
 	answered atomic.Bool
 }

@@ -96,6 +96,8 @@ type Turn struct {
 	Reports []func()
 	// Took is the time of the handler; 0 without Costs.
 	Took time.Duration
+	// ResultBytes is the turn's part of Batch.Results.
+	ResultBytes int
 
 	watched *turnwatch.Method
 	// parked is set if the turn has parked a workflow run.
@@ -155,8 +157,12 @@ type Batch struct {
 	Now   time.Time
 	Seed  uint64
 	Turns []Turn
+	// Results counts the large results; it may be nil. The sender must return their memory.
+	Results *ResultAccount
+	// NeedsBytes is set if the batch has ended early, because Results has no room for the next result.
+	NeedsBytes int
 	// Detached is set when a handler ran so long that the loop continued without it.
-	// NotActivated is set when activation failed; every turn has the error.
+	// NotActivated is set when activation failed; every turn has the error. It is also set after a discarded result.
 	// The activation cannot be used again after either.
 	Detached, NotActivated bool
 	// OnWorker is set when the batch was passed to a worker.

@@ -46,11 +46,15 @@ func (c *Costs) activated(kind string, s *Start, began int64) int64 {
 	return now
 }
 
-func (c *Costs) ran(m *actors.Method, began int64) int64 {
+// of returns the cost of a method, or nil.
+func (c *Costs) of(m *actors.Method) *Cost {
 	if c == nil {
-		return began
+		return nil
 	}
-	cost := c.methods[m]
+	return c.methods[m]
+}
+
+func (c *Costs) ran(cost *Cost, began int64) int64 {
 	if cost == nil {
 		return began
 	}
@@ -104,6 +108,8 @@ const (
 type Cost struct {
 	Kind, Method string
 	count, total atomic.Int64
+	// resultBytes is the size of a recent large result; see ResultMemory.
+	resultBytes atomic.Int64
 	// mean is a moving average without the outliers that the machine causes.
 	mean atomic.Int64
 	// share is the recent share of very slow turns, of fullShare. A method that often has such a turn runs on

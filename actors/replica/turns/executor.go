@@ -23,6 +23,8 @@ type Config struct {
 	Replies     func() *actors.Error
 	TaskOptions func() *actors.Error
 	Costs       *Costs
+	// Results is for the senders of batches.
+	Results *ResultMemory
 	// Watch counts and samples the turns; it may be nil.
 	Watch *turnwatch.Node
 	// Workers runs slow batches; nil: the loop runs all of them.

@@ -81,6 +81,11 @@ func (r *Runner) Run(b *Batch) {
 			t.Err = actors.FromReply(TooEarly(t.Delivery.GetAfter()))
 			continue
 		}
+		cost := r.Costs.of(t.Method)
+		if b.lacksMemory(cost) {
+			b.CacheBytes = r.live.CacheBytes()
+			return
+		}
 		t.watched = r.watch.Of(t.Method)
 		rec := r.turn(b, t, uint64(i))
 		if r.yielded {
@@ -88,7 +93,13 @@ func (r *Runner) Run(b *Batch) {
 			b.CacheBytes = r.live.CacheBytes()
 			return
 		}
-		ended := r.Costs.ran(t.Method, began)
+		ended := r.Costs.ran(cost, began)
+		if !b.keepResult(t, cost) {
+			t.Ran, t.Effects = false, actors.Effects{}
+			r.live, b.NotActivated = nil, true // it has seen the effects
+			rec.release()
+			return
+		}
 		began, t.Took = ended, time.Duration(ended-began)
 		if b.instance == nil || !b.instance.stopped.Load() { // otherwise it has timed out, or its master is gone
 			t.count()

@@ -173,8 +173,8 @@ var table = [Count]rule{
 		overtakenBy: none,
 	},
 	StateLoading: {
-		reason:      "waits until there is memory for its actor, and the state is read",
-		releasedBy:  "statesRead.Deliver",
+		reason:      "waits until there is memory for its actor and its result, and the state is read",
+		releasedBy:  "statesRead.Deliver, or runner.startBehindResults",
 		appliesTo:   turns,
 		overtakenBy: none,
 	},

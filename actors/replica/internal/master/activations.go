@@ -53,6 +53,8 @@ type activation struct {
 	slow bool
 	// behindTasks is set while the activation is in runner.behindTasks.
 	behindTasks bool
+	// needsBytes is set while the activation is in runner.behindResults.
+	needsBytes int
 	// damaged is set if the actor was activated without its state, so that a turn can replace or delete the state.
 	damaged bool
 	// stored is the background read of the actor's state; nil once the actor is activated.

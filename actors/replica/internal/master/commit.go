@@ -80,6 +80,7 @@ func (m *Master) proposeBatch(b *batch) bool {
 	b.began = m.env.Cfg.Steady()
 	data, err := m.host.entries.Encode(b.entry)
 	shared.Invariant(err == nil, "marshal an entry: %v", err)
+	warnIfOversized(m.env, data)
 	m.env.At("replica.propose")
 	b.index, err = m.log.Propose(data)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -33,6 +34,8 @@ type turnSize struct {
 	indexes int
 	// large is set if the turn must start a new entry.
 	large bool
+	// prepared is the memory of its result while it is prepared; see ledger.takeResultBytes.
+	prepared int
 }
 
 // refuseOversized sets the size of a turn that has run. It returns the reply to a turn that no entry could hold, or nil. The
@@ -82,6 +85,13 @@ func loggedBytes(a *activation, t *turn, e *actors.Effects) int {
 		row.Turn.Cause = nil // recordCause drops the compensation
 	}
 	return size + proto.Size(row)
+}
+
+// warnIfOversized logs an encoded entry that needs more than an ordinary message.
+func warnIfOversized(env *shared.Env, entry []byte) {
+	if len(entry) > protocol.MessageBytesMax {
+		env.Logger.Warn("very large log entry; it delays its group, and nodes before release 0.8 cannot receive it", "bytes", len(entry))
+	}
 }
 
 // makeRoom closes the open entry before a large turn, unless that has happened for the turn's segment.

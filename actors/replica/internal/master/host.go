@@ -15,7 +15,7 @@ import (
 
 // Host is what the masters on one loop share.
 type Host struct {
-	// Turns configures all activations of the loop, including those of stale reads. Its Costs belong to the node.
+	// Turns configures all activations of the loop, including those of stale reads. Its Costs and Results belong to the node.
 	Turns  turns.Config
 	Rounds *roundScheduler
 	// Tasks belongs to all loops of the node.
@@ -33,13 +33,13 @@ type Host struct {
 
 // NewHost returns the host of the masters on a node's first loop.
 func NewHost(node *shared.Node) *Host {
-	return newHost(node, tasks.NewPool(node), turns.NewCosts(node.Cfg.Behaviors, node.Cfg.Steady))
+	return newHost(node, tasks.NewPool(node), turns.NewCosts(node.Cfg.Behaviors, node.Cfg.Steady), newResultMemory(node))
 }
 
 // OnLoop returns the host of a further loop.
-func (h *Host) OnLoop(node *shared.Node) *Host { return newHost(node, h.Tasks, h.Turns.Costs) }
+func (h *Host) OnLoop(node *shared.Node) *Host { return newHost(node, h.Tasks, h.Turns.Costs, h.Turns.Results) }
 
-func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
+func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs, results *turns.ResultMemory) *Host {
 	cfg, p := &node.Cfg, programs{node}
 	logger := cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Host{
@@ -47,7 +47,7 @@ func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
 		programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
 			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
-			Costs: costs, Workers: cfg.Workers, Crashes: cfg.Crashes, Watch: cfg.Turns,
+			Costs: costs, Results: results, Workers: cfg.Workers, Crashes: cfg.Crashes, Watch: cfg.Turns,
 			Host: library.Host{
 				Level: node.WritableLevel, ActivationBytes: cfg.Limits.ActivationBytes,
 				Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),

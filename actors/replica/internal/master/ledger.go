@@ -25,6 +25,8 @@ type ledger struct {
 	ended          bool
 	// askBytes is their part of shared.Totals.Asks.
 	askBytes int
+	// results counts their large results.
+	results *turns.ResultAccount
 	// parts is indexed by offset. It includes partitions that were split off in this term.
 	parts []part
 }
@@ -100,6 +102,7 @@ func (l *ledger) finished(req *call.Request) {
 	if req.AskBytes > 0 {
 		l.setAskBytes(req, 0)
 	}
+	l.returnResult(req)
 	*l.counterOf(req)--
 }
 
@@ -131,6 +134,7 @@ func (l *ledger) end() {
 	l.addLarge(-l.large)
 	l.env.Asks.Add(-l.askBytes)
 	l.askBytes = 0
+	l.results.Close()
 	l.ended = true
 }
 

@@ -83,6 +83,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	m := &Master{env: env, state: state, log: log, mode: blocked, reader: reader, host: host, servedAt: env.Cfg.Steady()}
 	m.failures = turns.Failures{Tick: env.Cfg.Limits.Tick, QuarantineAfter: env.Cfg.Limits.PoisonAfter}
 	m.ledger = newLedger(env, log, state.Partitions())
+	m.ledger.results = host.Turns.Results.Open()
 	m.clock = apply.NewClock(env, state)
 	m.reads = reads{env: env, state: state, log: log, reader: reader, ledger: &m.ledger}
 	m.kinds = kinds{env: env, state: state, log: log, mode: blocked, programs: host.programs, ledger: &m.ledger, reads: &m.reads}
@@ -131,6 +132,7 @@ func (m *Master) Work() {
 	m.liveQueries.Work()
 	started := m.startLocalSends()
 	m.runner.readStates()
+	m.runner.startBehindResults()
 	if started {
 		// No proposal leaves before the end of the loop's pass, so the receivers' turns may as well share the open entry.
 		m.env.WakeAfterHandlers()
@@ -151,6 +153,7 @@ func (m *Master) Tick() {
 	m.sweeper.Run(m.env, m.sweep)
 	m.contention.ticked()
 	m.reads.ticked()
+	m.runner.startBehindResults() // other masters may have freed memory
 	m.tasks.Tick()
 	m.tickLiveQueries()
 	m.resume()

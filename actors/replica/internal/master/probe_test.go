@@ -241,6 +241,7 @@ func (p *probe) wantSettled() {
 	p.test.Helper()
 	p.reads.advance()
 	p.want("pending requests", p.ledger.pending, 0)
+	p.want("room for results", p.ledger.results.Room(), p.host.Turns.Results.Limit())
 	p.want("pending reads", len(p.reads.arrived)+len(p.reads.asked)+len(p.reads.confirmed)+len(p.reads.checks), 0)
 	p.want("running actors", len(p.active.pool.Running()), 0)
 	for _, s := range p.sessions.byID {

@@ -57,6 +57,7 @@ const (
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
 	rc.pipeline.makeWay(a.ID)
 	rc.pipeline.makeRoom(t)
+	rc.ledger.holdResult(t.req, t.size.prepared)
 	a.readLocks = nil // only an expiry gets here in spite of them
 	if t.Atomic.GetForward() {
 		rc.startForwarded(t, reply)

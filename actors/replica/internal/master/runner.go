@@ -55,6 +55,8 @@ type runner struct {
 	// loadsLeft is the number of partitions that were not loaded when they last tried to start.
 	behindTasks []*activation
 	loadsLeft   int
+	// behindResults are the actors that wait for memory for their next result, the oldest first.
+	behindResults []*activation
 	// closed is set once the master's speculation is dropped. Results that arrive later do nothing.
 	closed bool
 }
@@ -132,14 +134,14 @@ func (rn *runner) start(a *activation) {
 		rn.active.markIdle(a)
 		return
 	}
-	if rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
+	if a.needsBytes > 0 || rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
 		return
 	}
 	if len(a.readLocks) > 0 && a.frontQueries() == 0 {
 		return // the end of the last read lock calls start again
 	}
 	run := rn.host.spareRuns.get()
-	run.act, run.runner = a, rn
+	run.act, run.runner, run.Results = a, rn, rn.ledger.results
 	run.Now = time.Unix(0, rn.clock.Now())
 	run.Seed = rn.env.Cfg.Rand.Uint64()
 	if !a.warm {
@@ -307,6 +309,7 @@ func (rn *runner) finished(run *turnRun) {
 	if rn.closed || a.running != run {
 		// Whoever took the batch from its actor has answered or requeued its turns.
 		rn.env.Reached("turns ended after their mastership")
+		run.Results.Return(&run.Batch)
 		return
 	}
 	if rn.waitsForRepetition(run) {
@@ -370,7 +373,10 @@ func (rn *runner) finished(run *turnRun) {
 	if a.locked() && !plantedLockQueueUnchecked(rn.env) {
 		rn.checkQueue(a)
 	}
-	if (a.Started < rn.env.Tick || yielded) && len(a.queue) > 0 {
+	run.Results.Return(&run.Batch)
+	if run.NeedsBytes > 0 {
+		rn.awaitResultMemory(a, run.NeedsBytes)
+	} else if (a.Started < rn.env.Tick || yielded) && len(a.queue) > 0 {
 		rn.freeQueries(a)
 	}
 	if !run.Detached { // the watchdog may still read a detached batch
@@ -384,6 +390,7 @@ func (rn *runner) takeResult(run *turnRun, i int) {
 	t, done := run.requests[i], &run.Turns[i]
 	t.slow, run.act.slow = run.OnWorker, done.Took >= rn.env.Cfg.Limits.Tick
 	t.reports = done.Reports
+	rn.ledger.takeResultBytes(t, done)
 	if done.Err != nil && rn.runsAgain(run, i) {
 		return
 	}

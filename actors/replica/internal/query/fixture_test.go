@@ -36,7 +36,7 @@ func newFixture(t *testing.T, limits shared.Limits) *fixture {
 	env.Term, env.Woken = 2, true
 	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{Index: 10, Term: 1})
-	f.Reader = New(env, state, noMaster{}, &turns.Config{})
+	f.Reader = New(env, state, noMaster{}, &turns.Config{Results: &turns.ResultMemory{Limit: func() int { return 1 << 20 }}})
 	return f
 }
 

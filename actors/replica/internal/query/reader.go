@@ -58,7 +58,7 @@ func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reade
 	r.events = eventLog{env: env, state: state, log: log}
 	r.feeds = feedReads{env: env, state: state}
 	r.stale = staleReads{env: env, log: log, age: stateAge{env: env, state: state, log: log}}
-	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now}
+	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now, results: run.Results.Open()}
 	r.lists = listCache{env: env, state: state, log: log, status: r.declaredIndex}
 	return r
 }
@@ -214,6 +214,7 @@ func (r *Reader) Reading() bool { return len(r.stale.waiting) > 0 || r.stale.age
 func (r *Reader) Stop() {
 	r.lists.dropAll()
 	r.readers.dropAll()
+	r.readers.results.Close()
 	for _, rd := range r.stale.waiting {
 		r.stale.notMaster(rd)
 	}

@@ -24,6 +24,8 @@ type staleReaders struct {
 	turns *turns.Config
 	now   func() int64
 	pool  turns.Pool[*staleReader]
+	// results counts the large replies of the batches that have not returned yet.
+	results *turns.ResultAccount
 	// queued counts the requests that wait for a reader or run on it.
 	queued int
 	// bytes is about the memory of the readers.
@@ -173,7 +175,7 @@ func (rs *staleReaders) start(a *staleReader) {
 	}
 	run := &Batch{reader: a, reads: a.queue, index: rs.state.Applied, fresh: rs.stale.age.fresh}
 	run.Now = time.Unix(0, rs.now())
-	run.Start = a.start
+	run.Start, run.Results = a.start, rs.results
 	run.Seed = rs.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
@@ -193,6 +195,10 @@ func (r *Reader) Finished(run *Batch) { r.readers.finished(run) }
 
 func (rs *staleReaders) finished(run *Batch) {
 	a := run.reader
+	rs.results.Return(&run.Batch)
+	if len(rs.stale.waiting) > 0 && rs.stale.waiting[0].needsBytes > 0 {
+		rs.env.Wake()
+	}
 	if a.running != run {
 		return // aborted
 	}
@@ -203,6 +209,7 @@ func (rs *staleReaders) finished(run *Batch) {
 		if !t.Ran {
 			// Only a run on a state that has changed counts as a try.
 			rd.tries--
+			rd.needsBytes = run.NeedsBytes
 		}
 		if !t.Ran || a.buckets.Stale() {
 			rs.stale.retry(rd)

@@ -37,6 +37,8 @@ type staleRead struct {
 	slept int64
 	// tries counts how often the query ran on a state that changed in the meantime.
 	tries int
+	// needsBytes is set if it waits for memory for its reply; see turns.ResultMemory.
+	needsBytes int
 }
 
 // staleTimeout is how long a request without a timeout waits, in nanoseconds.
@@ -58,6 +60,9 @@ func (s *staleReads) ticked() {
 	if len(s.waiting) == 0 {
 		return
 	}
+	if slices.ContainsFunc(s.waiting, func(rd *staleRead) bool { return rd.needsBytes > 0 }) {
+		s.env.Wake() // other replicas may have freed memory
+	}
 	now := s.env.Cfg.Steady()
 	s.waiting = slices.DeleteFunc(s.waiting, func(rd *staleRead) bool {
 		if now < rd.until && !rd.req.Answered() {
@@ -71,6 +76,8 @@ func (s *staleReads) ticked() {
 
 func (s *staleReads) timeoutReason(rd *staleRead) string {
 	switch {
+	case rd.needsBytes > 0:
+		return "large replies fill the memory that this node has for them (--memory); retry later"
 	case s.freshFor(rd):
 		return "this replica has not reached min_index yet; retry"
 	case !s.log.HasMaster():
@@ -172,7 +179,7 @@ func (r *Reader) Work() {
 	}
 	waiting := s.waiting
 	s.waiting = nil
-	ask := false
+	ask, room := false, r.readers.results.Room()
 	for _, rd := range waiting {
 		switch {
 		case r.state.PartitionOf(rd.req) == nil || r.state.WaitsForRestore() != "": // the replica may have lagged behind a restore
@@ -185,7 +192,10 @@ func (r *Reader) Work() {
 			s.waiting = append(s.waiting, rd)
 		case IsScan(rd.req.Call.GetQuestion()) && !r.env.MayScan():
 			s.waiting = append(s.waiting, rd)
+		case rd.needsBytes > 0 && room <= 0:
+			s.waiting = append(s.waiting, rd)
 		default:
+			room, rd.needsBytes = room-rd.needsBytes, 0
 			r.runStale(rd)
 		}
 	}

@@ -65,7 +65,8 @@ type Limits struct {
 	// UnwrittenBytes limits the memory of a node's committed changes that are not written as rows yet. Above it, the groups with
 	// the most such changes write theirs. The same limit applies to the logs that the groups keep in memory, and to one write
 	// that deletes expired or erased sessions. A small change keeps its actor's whole state in memory, so those states may
-	// exceed the limit by up to ActivationBytes. Default 96 MiB.
+	// exceed the limit by up to ActivationBytes. The large results of turns that wait for their commit have a separate limit of the
+	// same size, and at least 8 MiB. Default 96 MiB.
 	UnwrittenBytes int
 	// TaskBytes limits the estimated memory of the tasks that run on a node. An attempt counts as 16 KiB, plus twice its
 	// request, plus its result until that is committed. Further tasks wait on disk. Tasks of one name may use three quarters of
