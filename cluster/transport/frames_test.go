@@ -62,3 +62,33 @@ func TestSharedBytesCountForTheLimits(t *testing.T) {
 		t.Errorf("the cleared queue counts %d bytes, and its chunk has %d", q.queued(), chunk.Len())
 	}
 }
+
+func TestOversizedEntryArrives(t *testing.T) {
+	b := newBook()
+	one := startNode(t, b, "one")
+	two := startNode(t, b, "two")
+	one.send("two", "inbox", &messages.RaftBatch{})
+	receive(t, two.inbox, "the first frame")
+	process, _ := one.system.ProcessRegistry.Get(actor.NewPID("two", "inbox"))
+	var frames protocol.SpliceBuffer
+	frames.Share(bytes.Repeat([]byte{7}, frameBytes+1))
+	process.(protocol.SpliceSender).SendFrames("inbox", "raft", &messages.RaftBatch{}, &frames)
+	if m := receive(t, two.inbox, "the entry").message.(*messages.RaftBatch); !bytes.Equal(m.GetFrames(), frames.Join()) {
+		t.Errorf("the entry arrived with %d bytes", len(m.GetFrames()))
+	}
+}
+
+func TestOversizedEntriesGoOneAtATime(t *testing.T) {
+	q := queue{types: mustTypes(t), pool: &chunkPool{}, bytesMax: 2 << 10, frameMax: 1 << 10, wake: make(chan struct{}, 1)}
+	q.accept(8 << 10)
+	for i, c := range []struct {
+		size int
+		want Reason
+	}{{9 << 10, DropTooLarge}, {10, 0}, {4 << 10, 0}, {4 << 10, DropFull}} {
+		var frames protocol.SpliceBuffer
+		frames.Share(make([]byte, c.size))
+		if got := q.push("raft", "", &messages.RaftBatch{}, &frames); got != c.want {
+			t.Errorf("message %d: got %v, want %v", i, got, c.want)
+		}
+	}
+}
