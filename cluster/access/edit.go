@@ -80,7 +80,7 @@ func edit(name string, change func(*editor) error) error {
 	if err != nil {
 		return fmt.Errorf("access file: %w", err)
 	}
-	if _, err := parseStrictly(text); err != nil {
+	if _, _, err := parseStrictly(text); err != nil {
 		return fmt.Errorf("access file %s: %w", name, err)
 	}
 	changed, err := edited(text, change)

@@ -64,7 +64,7 @@ type Token struct {
 }
 
 // CertificateRule sets the rights of the certificates with a name or serial number. These rights replace the
-// roles in the certificate.
+// roles in the certificate. A certificate that several rules match has only the rights that all of them grant.
 type CertificateRule struct {
 	Name    string `yaml:"name"`
 	Grant   `yaml:",inline"`
@@ -177,13 +177,13 @@ func (d *Date) UnmarshalYAML(n *yaml.Node) error {
 func (d Date) MarshalYAML() (any, error) { return d.String(), nil }
 
 // ReadFile reads and checks an access file. Unlike [Parse], it also refuses a field without a value, and
-// a second document.
+// a second document. Only a [Policy] refuses a rule that can never apply, because it knows whether that mistake is new.
 func ReadFile(name string) (*File, error) {
 	text, err := files.ReadText(name)
 	if err != nil {
 		return nil, fmt.Errorf("access file: %w", err)
 	}
-	f, err := parseStrictly(text)
+	f, _, err := parseStrictly(text)
 	if err != nil {
 		return nil, fmt.Errorf("access file %s: %w", name, err)
 	}
@@ -194,13 +194,22 @@ func ReadFile(name string) (*File, error) {
 var schema = yamlfile.Schema{MayBeBlank: []string{tokensList, certificatesList, oidcList, usersList, "claims"}}
 
 // parseStrictly reads and checks a text that a person may have edited. Errors have its line.
-func parseStrictly(text []byte) (*File, error) {
+func parseStrictly(text []byte) (*File, *yaml.Node, error) {
 	f := new(File)
 	root, err := schema.Decode(text, f)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return f, f.check(root)
+	return f, root, f.check(root)
+}
+
+// checkEdit returns the first mistake in a text that is to replace the rules in force.
+func checkEdit(text []byte, inForce *File) error {
+	f, root, err := parseStrictly(text)
+	if err != nil {
+		return err
+	}
+	return checkShadowed(f, root, inForce)
 }
 
 // Parse reads and checks a text that a node has put in force. Nodes of 0.6.0 and earlier skip fields without a
@@ -221,7 +230,7 @@ func Parse(text []byte) (*File, error) {
 		err = f.check(new(yaml.Node))
 	}
 	if err != nil {
-		_, withLine := parseStrictly(text)
+		_, _, withLine := parseStrictly(text)
 		return nil, cmp.Or(withLine, err)
 	}
 	return f, nil
@@ -313,13 +322,17 @@ func (c *OIDCConfig) check() error {
 
 func (c *OIDCConfig) checkGrant(i int) error {
 	g := &c.Grants[i]
-	if err := g.check("the grant for "+cmp.Or(g.Value, "all users")+" of "+c.Issuer, true); err != nil {
+	if err := g.check(g.nameAt(c), true); err != nil {
 		return err
 	}
 	if g.Value == "" && g.Keys == nil {
 		return fmt.Errorf("oidc: grant %d of %s has no value", i+1, c.Issuer)
 	}
 	return nil
+}
+
+func (g *OIDCGrant) nameAt(c *OIDCConfig) string {
+	return "the grant for " + cmp.Or(g.Value, "all users") + " of " + c.Issuer
 }
 
 // tokenPrefix marks the secrets of Ringmaster, so that scanners find them in public code.

@@ -14,7 +14,7 @@ import (
 
 // history records the last edit of each setting of an access file; see [settings]. Two histories
 // merge setting by setting, with the same result in any order, so all nodes arrive at the same
-// rules and no node can undo an edit that it has missed. A history does not change.
+// rules and no node can undo an edit that it has missed; see also [withdrawal]. A history does not change.
 type history struct {
 	// Start is the revision of the file with which the history began.
 	Start uint64 `json:"start"`
@@ -72,6 +72,7 @@ func (h *history) record(before settings, f *File, lift bool) *history {
 			next.Settings[path] = setting{Edit: max(old.Edit+1, f.Revision), Value: value}
 		}
 	}
+	next.recordWithdrawals(h, before)
 	return next
 }
 

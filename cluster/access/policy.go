@@ -147,16 +147,20 @@ func (p *Policy) read() {
 	if s.current == current {
 		return
 	}
-	if _, err := parseStrictly(s.seen); err != nil {
+	// A node without a history can't tell whether a shadowed rule is new. It may be in force on all other nodes.
+	if err := checkEdit(s.seen, cmp.Or(current, s.current).file); err != nil {
 		s.current, s.seen = current, seen
 		s.unusable = fmt.Errorf("access file %s: %w", s.name, err)
 	}
 }
 
-// inheritedMistake returns a mistake in rules that an earlier release has put in force. They stay in force, so that an
-// upgrade neither stops a node nor locks clients out, and a correction on one node reaches all.
+// inheritedMistake returns a mistake in rules that an earlier release or a merge has put in force. They stay in force, so that
+// an upgrade neither stops a node nor locks clients out, and a correction on one node reaches all.
 func (p *Policy) inheritedMistake() error {
-	if _, err := parseStrictly(p.store.current.text); err != nil {
+	err := checkEdit(p.store.current.text, new(File))
+	if _, isShadowed := errors.AsType[*shadowedError](err); isShadowed {
+		return fmt.Errorf("the rules of access file %s are in force despite a mistake: %w", p.cfg.File, err)
+	} else if err != nil {
 		return fmt.Errorf("an earlier release accepted %s, and its rules are in force as if this part were missing: %w", p.cfg.File, err)
 	}
 	return nil

@@ -118,13 +118,18 @@ func (r *ruleSet) checkCertificate(cert *x509.Certificate) error {
 	return nil
 }
 
-// certificate returns the identity of a client certificate. The file's rules for its name
+// certificate returns the identity of a client certificate. The file's rules for its names
 // replace the roles in the certificate.
 func (r *ruleSet) certificate(cert *x509.Certificate) *Identity {
+	var granted *Grant
 	for i := range r.certificates {
+		// Any of the rules may be the one that was added to take a right away.
 		if c := &r.certificates[i]; c.matches(cert) {
-			return c.named("certificate", nameOf(cert), cert.NotAfter)
+			granted = c.intersect(cmp.Or(granted, &c.Grant))
 		}
+	}
+	if granted != nil {
+		return granted.named("certificate", nameOf(cert), cert.NotAfter)
 	}
 	var g Grant
 	for _, o := range cert.Subject.Organization {

@@ -16,7 +16,7 @@ import (
 //
 //	tokens/ID            the entry is present
 //	tokens/ID/role       one of its fields, in JSON; empty fields are left out
-//	certificates         the order of a list in which the first match counts
+//	certificates         the order of a list
 //	oidc/ID/grants/ID    an entry of a list within an entry
 type settings map[string]string
 
@@ -27,6 +27,14 @@ const (
 	usersList        = "users"
 	grantsList       = "/grants"
 	revokedField     = "/revoked"
+	roleField        = "/role"
+	kindsField       = "/kinds"
+	methodsField     = "/methods"
+	keysField        = "/keys"
+	readStateField   = "/read_state"
+	expiresField     = "/expires"
+	ticketKeyField   = "/ticket_key"
+	claimsField      = "/claims"
 	// present is the value of an entry's own path. It is not JSON.
 	present = "+"
 )
@@ -39,13 +47,15 @@ func isRevocation(path string) bool {
 type fields map[string]any
 
 func (g *Grant) fields(more fields) fields {
-	maps.Copy(more, fields{"/role": &g.Roles, "/kinds": &g.Kinds, "/methods": &g.Methods, "/keys": &g.Keys, "/read_state": &g.ReadState})
+	maps.Copy(more, fields{
+		roleField: &g.Roles, kindsField: &g.Kinds, methodsField: &g.Methods, keysField: &g.Keys, readStateField: &g.ReadState,
+	})
 	return more
 }
 
 func (t *Token) fields() fields {
 	return t.Grant.fields(fields{
-		"/name": &t.Name, "/hash": (*hexHash)(&t.Hash), "/expires": &t.Expires.Time, revokedField: &t.Revoked, "/ticket_key": &t.TicketKey,
+		"/name": &t.Name, "/hash": (*hexHash)(&t.Hash), expiresField: &t.Expires.Time, revokedField: &t.Revoked, ticketKeyField: &t.TicketKey,
 	})
 }
 
@@ -54,7 +64,7 @@ func (c *CertificateRule) fields() fields {
 }
 
 func (c *OIDCConfig) fields() fields {
-	return fields{"/issuer": &c.Issuer, "/audience": &c.Audience, "/name": &c.Name, "/claim": &c.Claim, "/claims": &c.Claims}
+	return fields{"/issuer": &c.Issuer, "/audience": &c.Audience, "/name": &c.Name, "/claim": &c.Claim, claimsField: &c.Claims}
 }
 
 func (u *UserRule) fields() fields { return fields{revokedField: &u.Revoked} }
@@ -120,8 +130,7 @@ func putList[T any, P listEntry[T]](s settings, list string, entries []T) (paths
 				}
 				field = t.UTC().Truncate(time.Second) // as the file is written
 			}
-			text, _ := json.Marshal(field) // all fields have a JSON form
-			if value := string(text); !slices.Contains([]string{"null", "false", `""`, "[]"}, value) {
+			if value := toJSON(field); !slices.Contains([]string{"null", "false", `""`, "[]"}, value) {
 				s[path+name] = value
 			}
 		}

@@ -53,6 +53,7 @@ func (s *store) load() error {
 	}
 	f, err := Parse([]byte(state.Current))
 	if err == nil && state.History != nil {
+		state.History.endOverridden()
 		s.current, s.seen, s.saved = &version{[]byte(state.Current), f, state.History}, []byte(state.Seen), text
 	}
 	return err

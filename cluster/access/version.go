@@ -52,6 +52,7 @@ func (v *version) merge(other *version) (*version, error) {
 // resolve returns the version that has the rules of a history. That is the one of a and b with
 // the higher revision, unless it lacks edits: then it is its successor.
 func resolve(h *history, a, b *version) (*version, error) {
+	h = h.withWithdrawals()
 	want := h.values().file()
 	tie := a.file.Revision == b.file.Revision
 	if b.file.Revision > a.file.Revision || (tie && !sameRules(a.file, want)) {
