@@ -132,9 +132,8 @@ DASHBOARD := cluster/dashboard/web/$(INSTALLED)
 modules: $(CLIENTS) $(SHOP) $(DASHBOARD) examples/chat/$(INSTALLED) docs/$(INSTALLED) ## install all npm packages, and buf
 	$(BUF) --version
 
-# $(call compile,directory) builds the TypeScript package as ES modules, and for CommonJS.
-compile = rm -rf $(1) && npx tsc -p typescript --outDir $(1) && npx tsc -p typescript/tsconfig.commonjs.json --outDir $(1)/commonjs && \
-  echo '{ "type": "commonjs" }' >$(1)/commonjs/package.json
+# $(call compile,directory) builds the TypeScript package.
+compile = rm -rf $(1) && npx tsc -p typescript --outDir $(1)
 
 typescript: $(CLIENTS) ## format the TypeScript package, and build it into clients/typescript/dist
 	cd clients && npx biome check --write && $(call compile,typescript/dist)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -113,11 +114,15 @@ func newStage(t *testing.T) *stage {
 	s.nodes = testnodes.New(t, func(int) *exec.Cmd {
 		return s.command(t.Context(), os.Args[0], "--access-file", "access.yaml", "--allow-origin", origin)
 	})
+	untrusted := httptest.NewUnstartedServer(http.NotFoundHandler())
+	untrusted.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // every handshake fails
+	untrusted.StartTLS()
+	t.Cleanup(untrusted.Close)
 	s.env = []string{
 		asProgram + "=1", "NODES=" + strings.Join(s.nodes.URLs, ","), "CONTROL=" + origin, "TOKEN=" + adminToken,
 		"NODE_WORKER=http://" + s.nodes.SpareAddr(0), "PYTHON_WORKER=http://" + s.nodes.SpareAddr(1),
 		"WORKER_SECRET=" + webhook.NewSecret().Text(), "CHROMIUM=" + chromium(t), "no_proxy=127.0.0.1",
-		"COMMANDS=" + strconv.Itoa(*commands), "BALANCER=http://" + s.nodes.SpareAddr(balancerAddr),
+		"COMMANDS=" + strconv.Itoa(*commands), "BALANCER=http://" + s.nodes.SpareAddr(balancerAddr), "UNTRUSTED=" + untrusted.URL,
 	}
 	s.nodes.StartAll()
 	control.Config.Handler = s.controls()

@@ -12,7 +12,8 @@ import tarfile
 import zipfile
 from pathlib import Path
 
-_VERSION = "0.8.0-dev"
+# A hyphen would end the version in the name of a wheel, so this has the spelling of PEP 440.
+_VERSION = "0.8.0-dev".replace("-dev", ".dev0")
 _METADATA = f"""Metadata-Version: 2.2
 Name: ringmaster-client
 Version: {_VERSION}

@@ -105,6 +105,24 @@ test("mistakes are errors of the type checker, and of calls that did not run", a
   assert.deepEqual([outcome, rejection?.code], ["rejected", "overflow"]);
 });
 
+test("a node whose certificate is not trusted has run nothing", async () => {
+  // The call ends after its first attempt.
+  const cancellation = new AbortController();
+  const failures: unknown[] = [];
+  const original = globalThis.fetch;
+  globalThis.fetch = (...request) =>
+    original(...request).catch((thrown) => {
+      failures.push(thrown.cause.code);
+      cancellation.abort();
+      throw thrown;
+    });
+  const counter = connect(api, { nodes: [process.env.UNTRUSTED ?? ""], timeout }).actor("counter", "a");
+  const error = await errorOf(counter.call("Add", {}, cancellation)).finally(() => {
+    globalThis.fetch = original;
+  });
+  assert.deepEqual([failures, error.outcome], [["DEPTH_ZERO_SELF_SIGNED_CERT"], "not_run"]);
+});
+
 test("a refused connection has run nothing, and a canceled call may have", async (t) => {
   const down = await mock(t, hangUp);
   down.close();

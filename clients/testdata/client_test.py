@@ -210,6 +210,10 @@ class ClientTest(unittest.TestCase):
         client = Client([NODES[0].removeprefix("http://")], token=TOKEN, tls=tls, timeout=0.2)
         self.assertIn("no answer from https://", self.error_of(lambda: client.call(api.echo.get, "a")).message)
 
+    def test_an_untrusted_node_has_run_nothing(self) -> None:
+        client = self.enterContext(Client([os.environ["UNTRUSTED"]], timeout=1))
+        self.assertEqual(self.error_of(lambda: client.call(api.counter.add, "a", ONE)).outcome, "not_run")
+
     def test_a_worker_listens_on_ipv6(self) -> None:
         try:
             socket.create_server(("::1", 0), family=socket.AF_INET6).close()

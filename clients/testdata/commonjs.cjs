@@ -1,18 +1,20 @@
-// A CommonJS project loads the package and its types, also where require cannot load ES modules.
+// A CommonJS project loads the package and its types.
 const assert = require("node:assert/strict");
-const { isModuleNamespaceObject } = require("node:util/types");
 const { connect } = require("@ringmaster/client");
 const { worker } = require("@ringmaster/client/worker");
 const { api } = require("./javascript/api.cjs");
 
-for (const path of ["", "/react", "/worker"]) assert(!isModuleNamespaceObject(require(`@ringmaster/client${path}`)));
+for (const path of ["", "/react", "/worker"]) {
+  const required = require(`@ringmaster/client${path}`);
+  import(`@ringmaster/client${path}`).then((imported) => assert.deepEqual({ ...required }, { ...imported }));
+}
 for (const secret of [undefined, "", [], [""]]) assert.throws(() => worker(api, secret, {}), /secret is missing/);
 
 const { NODES = "", TOKEN } = process.env;
 const counter = connect(api, { nodes: NODES.split(","), token: TOKEN }).actor("counter", "commonjs");
 counter.call("Add", { delta: 1 }).then(({ value }) => assert.equal(value, 1n));
 
-// A program may have both copies of the package.
+// A program may both import and require the package.
 Promise.all([import("@ringmaster/client"), import("@ringmaster/client/worker")]).then(([imported, importedWorker]) => {
   const { RingmasterError } = require("@ringmaster/client");
   const { PermanentError } = require("@ringmaster/client/worker");

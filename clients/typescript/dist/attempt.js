@@ -55,9 +55,16 @@ export async function* chunks(body, alive) {
         yield decoder.decode(value, { stream: true });
     }
 }
+/** The codes of a certificate that Node.js does not trust, and of a dial that took too long. */
+const setupCodes = /CERT|CRL|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^PATH_LENGTH|CONNECT_TIMEOUT/;
+/** Reports whether an error of Node.js comes from before a connection could carry a request. A name may have several addresses. */
+function neverConnected(cause) {
+    const { code = "", syscall, errors } = Object(cause);
+    return errors?.every(neverConnected) ?? (syscall === "connect" || syscall === "getaddrinfo" || setupCodes.test(code));
+}
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export function unreachable(node, thrown) {
-    const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
+    const unsent = sendsOnce && neverConnected(thrown?.cause);
     const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
     return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
 }

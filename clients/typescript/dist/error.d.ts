@@ -21,10 +21,6 @@ export interface Problem {
     committed?: boolean;
     retry_after_ms?: number;
 }
-/** A program that both imports and requires the package has each class twice. This makes `instanceof` accept both. */
-export declare function share(errorClass: {
-    prototype: Error;
-}, name: string): void;
 /** The error of every call, list, run and subscription. */
 export declare class RingmasterError extends Error {
     name: string;

@@ -1,14 +1,3 @@
-/** A program that both imports and requires the package has each class twice. This makes `instanceof` accept both. */
-export function share(errorClass, name) {
-    const brand = Symbol.for(`ringmaster.${name}`);
-    Object.defineProperty(errorClass.prototype, brand, { value: true });
-    Object.defineProperty(errorClass, Symbol.hasInstance, {
-        value(value) {
-            // A subclass inherits this method.
-            return this === errorClass ? brand in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
-        },
-    });
-}
 /** The error of every call, list, run and subscription. */
 export class RingmasterError extends Error {
     name = "RingmasterError";
@@ -30,7 +19,6 @@ export class RingmasterError extends Error {
         this.idempotencyKey = idempotencyKey;
     }
 }
-share(RingmasterError, "RingmasterError");
 /** Reports whether another attempt can succeed, without a change by the caller. */
 export function isTemporary({ code, committed }) {
     return !committed && ["unavailable", "not_ready", "overloaded", "outcome_unknown", "unreachable", "no_token"].includes(code);

@@ -1,6 +1,6 @@
 import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
 import { decode, encode } from "./convert.js";
-import { share, textOf } from "./error.js";
+import { textOf } from "./error.js";
 /** Ends a task without further attempts. With a code, it is a rejection. */
 export class PermanentError extends Error {
     name = "PermanentError";
@@ -10,7 +10,6 @@ export class PermanentError extends Error {
         this.code = String(code ?? "");
     }
 }
-share(PermanentError, "PermanentError");
 /** A recorded request is useless after this many seconds. */
 const tolerance = 5 * 60;
 const bodyBytesMax = 64 << 20;

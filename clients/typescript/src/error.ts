@@ -20,18 +20,6 @@ export interface Problem {
   retry_after_ms?: number;
 }
 
-/** A program that both imports and requires the package has each class twice. This makes `instanceof` accept both. */
-export function share(errorClass: { prototype: Error }, name: string): void {
-  const brand = Symbol.for(`ringmaster.${name}`);
-  Object.defineProperty(errorClass.prototype, brand, { value: true });
-  Object.defineProperty(errorClass, Symbol.hasInstance, {
-    value(this: unknown, value: unknown): boolean {
-      // A subclass inherits this method.
-      return this === errorClass ? brand in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
-    },
-  });
-}
-
 /** The error of every call, list, run and subscription. */
 export class RingmasterError extends Error {
   override name = "RingmasterError";
@@ -54,7 +42,6 @@ export class RingmasterError extends Error {
     this.idempotencyKey = idempotencyKey;
   }
 }
-share(RingmasterError, "RingmasterError");
 
 /** Reports whether another attempt can succeed, without a change by the caller. */
 export function isTemporary({ code, committed }: Problem): boolean {

@@ -2,7 +2,7 @@ import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Server } from "node:net";
 import { decode, encode } from "./convert.js";
-import { type RingmasterError, share, textOf } from "./error.js";
+import { type RingmasterError, textOf } from "./error.js";
 import type { Api, Input, Part, ReplyOf } from "./types.js";
 
 /** One attempt of a task. */
@@ -33,7 +33,6 @@ export class PermanentError extends Error {
     this.code = String(code ?? "");
   }
 }
-share(PermanentError, "PermanentError");
 
 type TaskFunction<Types> = (
   request: Part<Types, "0">,
