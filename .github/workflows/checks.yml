@@ -19,7 +19,7 @@ jobs:
     outputs:
       jobs: ${{ steps.list.outputs.jobs }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -44,12 +44,12 @@ jobs:
       image: golang:1.27-bookworm
       options: --init --shm-size=2g ${{ inputs.set == 'nightly' && '--privileged --volume /var/tmp' || '' }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # The tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - uses: mamba-org/setup-micromamba@v2
@@ -62,7 +62,7 @@ jobs:
       - id: week
         run: echo "key=$(go env GOVERSION)-$(date -u +%G-%V)" >>"$GITHUB_OUTPUT"
       - id: cache
-        uses: actions/cache/restore@v5
+        uses: actions/cache/restore@v6
         with:
           key: build-${{ steps.week.outputs.key }}-${{ hashFiles('**/go.sum', '.ci/run') }}
           restore-keys: build-${{ steps.week.outputs.key }}-
@@ -76,7 +76,7 @@ jobs:
           [ "${status:-0}" = 77 ] || exit "${status:-0}"
           echo "::warning title=Not run::The job $JOB has checked nothing. Its log says what the machine lacks."
       - if: matrix.job == 'test' && github.ref == 'refs/heads/main' && steps.cache.outputs.cache-hit != 'true'
-        uses: actions/cache/save@v5
+        uses: actions/cache/save@v6
         with:
           key: ${{ steps.cache.outputs.cache-primary-key }}
           path: ~/.cache/go-build
