@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"log/slog"
@@ -155,4 +156,57 @@ func TestPublicCertificateRenewal(t *testing.T) {
 		link("fullchain.pem", chain)
 		expect("new.example", "")
 	})
+}
+
+func TestPublicCertificateKeepsItsIntermediate(t *testing.T) {
+	keys := map[string]*ecdsa.PrivateKey{}
+	pems := map[string][]byte{}
+	templates := map[string]*x509.Certificate{}
+	for _, c := range [][2]string{
+		{"root", "root"}, {"r1", "root"}, {"r2", "root"}, {"sub", "r1"}, {"root2", "root2"}, {"x1", "root2"},
+		{"old", "r1"}, {"deep", "sub"}, {"same", "r1"}, {"other", "r2"}, {"direct", "root"}, {"moved", "x1"}, {"private", "root2"},
+	} {
+		name, issuer := c[0], c[1]
+		keys[name] = newECKey(t)
+		templates[name] = &x509.Certificate{
+			SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: []string{"app.example"},
+			IsCA: true, BasicConstraintsValid: true, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		}
+		raw, err := x509.CreateCertificate(rand.Reader, templates[name], templates[issuer], keys[name].Public(), keys[issuer])
+		if err != nil {
+			t.Fatal(err)
+		}
+		pems[name] = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw})
+	}
+	file := filepath.Join(t.TempDir(), "public.pem")
+	write := func(chain string) {
+		names := strings.Fields(chain)
+		text, err := encodeKey(keys[names[0]])
+		for _, name := range names {
+			text = append(text, pems[name]...)
+		}
+		if err := errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, test := range []struct {
+		before, after string
+		accepted      bool
+	}{
+		{"old r1", "same", false}, {"old r1", "other", false}, {"old r1", "other r1", false}, {"old r1 root", "same root", false},
+		{"deep sub r1", "deep sub", false},
+		{"old r1", "other r2", true}, {"old r1 root", "same r1", true}, {"old r1", "direct", true}, {"old r1", "moved x1", true},
+		{"old r1", "private root2", true}, {"direct root", "private", true}, {"old", "same", true}, {"old r1", "deep r1 sub", true},
+	} {
+		write(test.before)
+		s, err := NewPublicSource(file, file, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		write(test.after)
+		changed, err := s.Reload()
+		if changed != test.accepted || (!changed && (err == nil || !strings.Contains(err.Error(), "lacks the intermediate"))) {
+			t.Errorf("from %s to %s: changed %t, error %v", test.before, test.after, changed, err)
+		}
+	}
 }
