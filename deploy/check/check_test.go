@@ -137,12 +137,48 @@ func TestGracePeriodCoversTaskHandover(t *testing.T) {
 	for wait, values := range map[int]map[string]any{300: nil, 0: {"taskHandoverSeconds": 0}, 3600: {"taskHandoverSeconds": 3600}} {
 		text := render(t, values)
 		for _, want := range []string{
-			fmt.Sprintf(`RINGMASTER_TASK_HANDOVER, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+660),
+			fmt.Sprintf(`RINGMASTER_TASK_HANDOVER, value: "%ds"`, wait),
+			fmt.Sprintf("terminationGracePeriodSeconds: %d\n", max(wait, 30)+660), // the drain runs meanwhile
 		} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: the manifests lack %q", values, want)
 			}
 		}
+	}
+}
+
+func TestGracePeriodCoversEverySpelling(t *testing.T) {
+	for text, seconds := range map[string]int64{
+		"90m": 5400, "1h 30m": 5400, " 1 h\u00a030 m ": 5400, "1d": 86400, "1.5d 12h": 172800, `"2h"`: 7200, "+.5h": 1800, "1.h": 3600,
+		"900000ms": 900, "900000000µs": 900, "900000000001ns": 901, "010m1s": 601, "400d": 34560000, "0": 0, "0.0": 0,
+	} {
+		for name, want := range map[string]int64{
+			"RINGMASTER_STOP_WAIT": seconds + 30, "RINGMASTER_TASK_HANDOVER": max(seconds, 30), "RINGMASTER_DRAIN_TIMEOUT": max(seconds, 30),
+		} {
+			values := map[string]any{"stopWaitSeconds": 0, "taskHandoverSeconds": 0, "env": map[string]any{name: text}}
+			if got := *statefulSet(t, render(t, values)).Spec.Template.Spec.TerminationGracePeriodSeconds; got != want+60 {
+				t.Errorf("%s=%s: the grace period is %d s, want %d", name, text, got, want+60)
+			}
+		}
+	}
+}
+
+func TestGracePeriodNeedsReadableDurations(t *testing.T) {
+	const reference = "{ configMapKeyRef: { name: shop, key: wait } }"
+	for _, value := range []string{"600", "soon", "-1h", "$(WAIT)", reference} {
+		_, err := release{}.render(t, parse(t, "env: { RINGMASTER_STOP_WAIT: "+value+" }"))
+		if err == nil || !strings.Contains(err.Error(), "write a duration") {
+			t.Errorf("%s: got %v", value, err)
+		}
+	}
+	values := parse(t, "env: { RINGMASTER_STOP_WAIT: "+reference+" }")
+	plain := render(t, nil)
+	if _, err := (release{installed: plain}).render(t, values); err == nil {
+		t.Error("an upgrade adds a reference")
+	}
+	installed := strings.Replace(plain, `RINGMASTER_STOP_WAIT, value: "600s"`, "RINGMASTER_STOP_WAIT, valueFrom: "+reference, 1)
+	if _, err := (release{installed: installed}).render(t, values); err != nil {
+		t.Errorf("an upgrade can't keep its reference: %v", err)
 	}
 }
 

@@ -8,8 +8,10 @@ import (
 
 	"helm.sh/helm/v4/pkg/chart/common"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
+	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validate/content"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
@@ -66,6 +68,14 @@ func TestGrowingChangesOnlyTheReplicas(t *testing.T) {
 	five := render(t, map[string]any{"replicas": 5})
 	if strings.Replace(five, "replicas: 5", "replicas: 3", 1) != three {
 		t.Errorf("five replicas differ in more than their number:\n%s", five)
+	}
+	seven, err := release{installed: three}.render(t, map[string]any{"replicas": 7})
+	if err != nil || strings.Replace(seven, "replicas: 7", "replicas: 3", 1) != three {
+		t.Errorf("an upgrade to seven replicas changes more than their number: %v\n%s", err, seven)
+	}
+	seven = render(t, map[string]any{"replicas": 7})
+	if again, err := (release{installed: seven}).render(t, map[string]any{"replicas": 7}); err != nil || again != seven {
+		t.Errorf("an upgrade changes a release of seven replicas: %v\n%s", err, again)
 	}
 	// An installation with certificates has no such key, and must keep starting.
 	if want := "name: ringmaster-certs, key: cluster-secret, optional: true"; !strings.Contains(three, want) {
@@ -179,8 +189,8 @@ func TestEnvOverridesOwnVariables(t *testing.T) {
 	}
 }
 
-func TestSmallClustersExpectAllTheirNodes(t *testing.T) {
-	for replicas, want := range map[int]string{0: "3", 1: "1", 2: "2", 7: "3"} {
+func TestClustersExpectMostOfTheirNodes(t *testing.T) {
+	for replicas, want := range map[int]string{0: "3", 1: "1", 2: "2", 5: "3", 6: "4", 7: "4"} {
 		if text := render(t, map[string]any{"replicas": replicas}); !strings.Contains(text, `RINGMASTER_EXPECT, value: "`+want+`"`) {
 			t.Errorf("%d replicas don't expect %s nodes", replicas, want)
 		}
@@ -294,5 +304,59 @@ func TestWorksAsSubchart(t *testing.T) {
 	}
 	if got := *statefulSet(t, text).Spec.Replicas; got != 5 {
 		t.Errorf("%d replicas", got)
+	}
+}
+
+// withAliases returns a parent chart that uses the chart under each of the names.
+func withAliases(t *testing.T, aliases ...string) *chart.Chart {
+	parent := &chart.Chart{Metadata: &chart.Metadata{APIVersion: "v2", Name: "shop", Version: "1.0.0"}}
+	for _, alias := range aliases {
+		c := load(t)
+		c.Metadata.Name = alias
+		parent.AddDependency(c)
+	}
+	return parent
+}
+
+func TestTwiceInOneParent(t *testing.T) {
+	const issued = "tls: { gossipSecret: gossip, certManager: { enabled: true, issuerRef: { name: ca } } }"
+	for values, want := range map[string]string{
+		`{}`:                                 "set fullnameOverride",
+		`chat: { fullnameOverride: prod }`:   "set fullnameOverride",
+		`chat: { fullnameOverride: Chat.1 }`: "fullnameOverride",
+		"{ orders: { " + issued + " }, chat: { fullnameOverride: chat, " + issued + " } }": "set tls.secret",
+	} {
+		_, err := release{chart: withAliases(t, "orders", "chat"), name: "prod"}.render(t, parse(t, values))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error with %q", values, err, want)
+		}
+	}
+
+	// A release with one alias adds a second one.
+	installed, err := release{chart: withAliases(t, "orders"), name: "prod"}.render(t, nil)
+	if err != nil || statefulSet(t, installed).Name != "prod" {
+		t.Fatalf("the alias has changed the name: %v\n%s", err, installed)
+	}
+	upgrade := release{chart: withAliases(t, "orders", "chat"), name: "prod", installed: installed}
+	text, err := upgrade.render(t, parse(t, `chat: { fullnameOverride: chat }`))
+	added, kept := strings.CutSuffix(text, installed)
+	if err != nil || !kept || strings.Contains(added, "prod") {
+		t.Fatalf("the objects don't have names of their own: %v\n%s", err, text)
+	}
+	sets := []apps.StatefulSet{statefulSet(t, installed), statefulSet(t, added)}
+	for i, set := range sets {
+		if labels.SelectorFromSet(set.Spec.Selector.MatchLabels).Matches(labels.Set(sets[1-i].Spec.Template.Labels)) {
+			t.Errorf("%s selects the other cluster's pods", set.Name)
+		}
+	}
+}
+
+func TestUpgradeDoesNotRenameTheCluster(t *testing.T) {
+	renamed := parse(t, `fullnameOverride: shop`)
+	if _, err := (release{installed: render(t, nil)}).render(t, renamed); err == nil || !strings.Contains(err.Error(), "an empty one") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	if _, err := (release{installed: render(t, renamed)}).render(t, renamed); err != nil {
+		t.Error(err)
 	}
 }

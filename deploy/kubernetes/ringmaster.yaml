@@ -84,7 +84,7 @@ spec:
         app.kubernetes.io/name: ringmaster
         app.kubernetes.io/instance: ringmaster
     spec:
-      # Longer than the preStop pause, --stop-wait, --task-handover, --drain-timeout (30s) and 15 s for pending calls.
+      # --stop-wait, the longer of --task-handover and --drain-timeout, and a minute for the preStop pause and the shutdown.
       terminationGracePeriodSeconds: 960
       automountServiceAccountToken: false
       # The variables that Kubernetes adds for services look like settings of the node.

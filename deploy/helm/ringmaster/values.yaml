@@ -1,7 +1,7 @@
 # Number of nodes. Before you reduce it, decommission the pods with the highest numbers.
 replicas: 3
-# Number of nodes that form a new cluster: more than half of its first replicas. With fewer
-# replicas, all of them form it. It has no effect later.
+# Number of nodes that form a new cluster. The chart raises it to more than half of the first
+# replicas. With fewer replicas, all of them form it. It has no effect later.
 expect: 3
 # How long a deleted pod waits for other nodes that are down, if partitions would lose their
 # majority without it. Then it stops anyway.
@@ -9,6 +9,9 @@ stopWaitSeconds: 600
 # How long a deleted pod waits for its running tasks. Make it longer than your longest task:
 # one that is interrupted runs again on another node.
 taskHandoverSeconds: 300
+# The name of the objects, for a parent chart that uses this chart twice. Empty: the release's name.
+# Set it only for a new cluster: another name means other volumes.
+fullnameOverride: ""
 
 image:
   # The image of your own program with its behaviors.

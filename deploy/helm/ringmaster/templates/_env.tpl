@@ -10,12 +10,10 @@ so a pod that 'kubectl scale' adds could form a second cluster behind the same S
 {{- /* The chart's own variables, one on each line. */ -}}
 {{- define "ringmaster.ownEnv" -}}
 {{- $name := include "ringmaster.name" . -}}
-{{- $expect := include "ringmaster.count" (list . "expect" 3 "nodes") | int -}}
-{{- $replicas := include "ringmaster.count" (list . "replicas" 3 "nodes") | int -}}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 - { name: RINGMASTER_NAME, value: $(POD_NAME) }
-- { name: RINGMASTER_EXPECT, value: "{{ min $expect ($replicas | default $expect) }}" }
+- { name: RINGMASTER_EXPECT, value: "{{ include "ringmaster.expect" . }}" }
 - { name: RINGMASTER_JOIN, value: "{{ $name }}-nodes:7422" }
 - { name: RINGMASTER_ADVERTISE, value: $(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc }
 {{- /* The pod's name may have the address of the previous pod for a while. */}}
@@ -105,11 +103,58 @@ replaces the container as a whole, by giving it another name. Those charts set n
 {{- ternary "ringmaster-node" "ringmaster" $repeats -}}
 {{- end }}
 
-{{- /* The longer of a value in seconds and the variable that overrides it. Takes a list: the root, the value, its default, the variable. */ -}}
-{{- define "ringmaster.wait" -}}
+{{- /* The seconds that a node may need to stop. */ -}}
+{{- define "ringmaster.gracePeriod" -}}
+{{- $stopWait := max (include "ringmaster.count" (list . "stopWaitSeconds" 600 "seconds")) (include "ringmaster.seconds" (list . "RINGMASTER_STOP_WAIT" 0)) -}}
+{{- $handover := max (include "ringmaster.count" (list . "taskHandoverSeconds" 300 "seconds")) (include "ringmaster.seconds" (list . "RINGMASTER_TASK_HANDOVER" 300)) -}}
+{{- $drain := max 30 (include "ringmaster.seconds" (list . "RINGMASTER_DRAIN_TIMEOUT" 30)) -}}
+{{- add $stopWait (max $handover $drain) 60 -}}
+{{- end }}
+
+{{- /*
+A duration in the value env, in whole seconds; 0 if env lacks it. It reads all that a node accepts, such as "1d 1.5h".
+Takes a list: the root, the variable, and the node's default, which an empty variable selects.
+*/ -}}
+{{- define "ringmaster.seconds" -}}
 {{- $root := first . -}}
-{{- $override := get ($root.Values.env | default dict) (last .) | toString -}}
-{{- $start := toDate "2006" "2000" -}}
-{{- $seconds := sub (dateModify $override $start | unixEpoch) (unixEpoch $start) -}}
-{{- max $seconds (include "ringmaster.count" (list $root (index . 1) (index . 2) "seconds")) -}}
+{{- $name := index . 1 -}}
+{{- $value := index ($root.Values.env | default dict) $name -}}
+{{- $text := regexReplaceAll `[\s\v\x{85}\pZ]` (toString $value) "" | trimAll `"'“”‘’` -}}
+{{- $units := dict "d" 86400 "h" 3600 "m" 60 "s" 1 "ms" 0.001 "us" 0.000001 "µs" 0.000001 "μs" 0.000001 "ns" 0.000000001 -}}
+{{- $part := `([0-9]+\.?[0-9]*|\.[0-9]+)([dhms]|[muµμn]s)` -}}
+{{- $seconds := 0 -}}
+{{- if kindIs "invalid" $value -}}
+{{- else if eq $text "" -}}
+{{- $seconds = last . -}}
+{{- else if regexMatch (printf `^\+?(%s)+$` $part) $text -}}
+{{- range regexFindAll `[0-9.]+[^0-9.]+` $text -1 -}}
+{{- $number := regexFind `[0-9.]+` . -}}
+{{- $seconds = addf $seconds (mulf $number (get $units (trimPrefix $number .))) -}}
+{{- end -}}
+{{- else if not (regexMatch `^[-+]?0*\.?0+[a-z]*$` $text) -}}
+{{- /* An upgrade may keep a reference that the release already has. */ -}}
+{{- $isReference := or (kindIs "map" $value) (contains "$(" $text) -}}
+{{- $installed := include "ringmaster.installed" $root -}}
+{{- $isKept := or (eq $installed "{}") (contains (include "ringmaster.variable" (list $root $name) | fromYamlArray | first | toJson) $installed) -}}
+{{- if not (and $isReference $root.Release.IsUpgrade $isKept) -}}
+{{- fail (printf "env.%s sets how long a pod may take to stop, so the chart must be able to read it; write a duration such as 90s, 1h 30m or 1d" $name) -}}
+{{- end -}}
+{{- end -}}
+{{- ceil $seconds | int64 -}}
+{{- end }}
+
+{{- /*
+The number of nodes that form a new cluster. Half of the pods or fewer could form two. An upgrade that adds pods does not raise it,
+because the cluster exists, and a new value would restart all pods.
+*/ -}}
+{{- define "ringmaster.expect" -}}
+{{- $expect := include "ringmaster.count" (list . "expect" 3 "nodes") | int -}}
+{{- $replicas := include "ringmaster.count" (list . "replicas" 3 "nodes") | int -}}
+{{- $least := div $replicas 2 | add1 -}}
+{{- range (include "ringmaster.installed" . | fromJson).env -}}
+{{- if and $.Release.IsUpgrade (eq .name "RINGMASTER_EXPECT") .value -}}
+{{- $least = min $least .value -}}
+{{- end -}}
+{{- end -}}
+{{- min (max $expect $least) ($replicas | default $expect) -}}
 {{- end }}

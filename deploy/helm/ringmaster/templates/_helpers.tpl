@@ -2,11 +2,16 @@
 With --reuse-values, Helm takes the defaults of the previous chart. So the templates must work without any value that a released chart lacks.
 */ -}}
 
+{{- /* The name of the objects. */ -}}
+{{- define "ringmaster.name" -}}
+{{- .Values.fullnameOverride | default (include "ringmaster.releaseName" .) -}}
+{{- end }}
+
 {{- /*
-The name of the objects is that of the release, if Kubernetes accepts it: a Service's name starts with a letter and has no dots,
+The default name is that of the release, if Kubernetes accepts it: a Service's name starts with a letter and has no dots,
 and a StatefulSet's name must leave room for a hash in a label. A release that exists under its own name keeps it.
 */ -}}
-{{- define "ringmaster.name" -}}
+{{- define "ringmaster.releaseName" -}}
 {{- $name := .Release.Name -}}
 {{- if not (or (regexMatch "^[a-z][-a-z0-9]{0,51}$" $name) (lookup "v1" "Service" .Release.Namespace (print $name "-nodes"))) -}}
 {{- if not (regexMatch "^[a-z]" $name) -}}
@@ -19,10 +24,36 @@ and a StatefulSet's name must leave room for a hash in a label. A release that e
 {{- $name -}}
 {{- end }}
 
+{{- /*
+Refuses a name that another use of this chart in the same parent has. A name from the alias would rename the objects of an existing
+release where 'lookup' finds nothing, as in 'helm template'. All charts of a release share the map .Release.
+Takes a list: the root, the object, and the value that names it.
+*/ -}}
+{{- define "ringmaster.claim" -}}
+{{- $root := first . -}}
+{{- $key := print "ringmaster claims " (index . 1) -}}
+{{- $owner := get $root.Release $key | default $root.Template.BasePath -}}
+{{- if ne $owner $root.Template.BasePath -}}
+{{- fail (printf "%s and %s would both create the %s; set %s for the one that is new" (dir $owner) (dir $root.Template.BasePath) (index . 1) (last .)) -}}
+{{- end -}}
+{{- $_ := set $root.Release $key $owner -}}
+{{- end }}
+
+{{- /* Refuses an upgrade that would replace the cluster with an empty one. In a parent chart, the installed one may be a sibling's. */ -}}
+{{- define "ringmaster.checkRename" -}}
+{{- $default := include "ringmaster.releaseName" . -}}
+{{- $name := include "ringmaster.name" . -}}
+{{- if and .Release.IsUpgrade (ne $name $default) (not (contains "/charts/" .Template.BasePath)) -}}
+{{- if and (lookup "v1" "Service" .Release.Namespace (print $default "-nodes")) (eq (include "ringmaster.installed" .) "{}") -}}
+{{- fail (printf "fullnameOverride would replace the cluster %s with an empty one; remove it, or install another release" $default) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{- /* Kubernetes rejects any change of these labels. */ -}}
 {{- define "ringmaster.selector" -}}
 app.kubernetes.io/name: ringmaster
-app.kubernetes.io/instance: {{ toYaml .Release.Name }}
+app.kubernetes.io/instance: {{ .Values.fullnameOverride | default .Release.Name | toYaml }}
 {{- end }}
 
 {{- /* Takes a list: the root, and the object's own labels. */ -}}

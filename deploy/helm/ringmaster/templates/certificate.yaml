@@ -2,6 +2,7 @@
 {{- $name := include "ringmaster.name" . }}
 {{- $issuer := .Values.tls.certManager.issuerRef }}
 {{- $_ := required "tls.certManager needs issuerRef.name" ($issuer | default dict).name }}
+{{- include "ringmaster.claim" (list . (print "secret " .Values.tls.secret) "tls.secret") }}
 {{- $addresses := list "127.0.0.1" }}
 apiVersion: cert-manager.io/v1
 kind: Certificate

@@ -1,6 +1,6 @@
 {{- $name := include "ringmaster.name" . -}}
-{{- $stopWait := include "ringmaster.wait" (list . "stopWaitSeconds" 600 "RINGMASTER_STOP_WAIT") -}}
-{{- $handover := include "ringmaster.wait" (list . "taskHandoverSeconds" 300 "RINGMASTER_TASK_HANDOVER") -}}
+{{- include "ringmaster.claim" (list . (print "StatefulSet " $name) "fullnameOverride") -}}
+{{- include "ringmaster.checkRename" . -}}
 {{- include "ringmaster.checkVolumes" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -24,8 +24,8 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      # Longer than the preStop pause, --stop-wait, --task-handover, --drain-timeout (30s) and 15 s for pending calls.
-      terminationGracePeriodSeconds: {{ add $stopWait $handover 60 }}
+      # --stop-wait, the longer of --task-handover and --drain-timeout, and a minute for the preStop pause and the shutdown.
+      terminationGracePeriodSeconds: {{ include "ringmaster.gracePeriod" . }}
       automountServiceAccountToken: {{ .Values.automountServiceAccountToken | default false }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ . | quote }}
