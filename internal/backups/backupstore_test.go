@@ -433,7 +433,14 @@ func TestKeys(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "b")
 	write(t, dir, 1, "rows", hybrid.Recipient().String())
 	wantContent(t, dir, "rows", hybrid.String())
-	wantError(t, CheckRecipients([]string{s3test.Recipient, hybrid.Recipient().String()}), "post-quantum")
+	own, ownRecipient, err := NewKey()
+	check(t, err)
+	for _, recipients := range [][]string{{ownRecipient, hybrid.Recipient().String()}, {hybrid.Recipient().String(), ownRecipient}} {
+		mixed := filepath.Join(t.TempDir(), "b")
+		write(t, mixed, 1, "rows", recipients...)
+		wantContent(t, mixed, "rows", hybrid.String())
+		wantContent(t, mixed, "rows", own)
+	}
 	wantError(t, CheckRecipients([]string{s3test.Recipient[:40]}), "not a public key")
 	wantError(t, CheckRecipients([]string{""}), "not a public key")
 	wantError(t, CheckIdentities([]string{s3test.Recipient}), "is a public key")

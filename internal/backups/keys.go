@@ -78,10 +78,17 @@ func parseRecipients(keys []string) ([]age.Recipient, error) {
 		all = append(all, parsed...)
 	}
 	if slices.ContainsFunc(all, func(r age.Recipient) bool { return postQuantum(r) != postQuantum(all[0]) }) {
-		return nil, errors.New("age cannot encrypt for post-quantum (age1pq1) and other recipients together; use one type")
+		// age refuses this mix, because the weakest key decides the strength. But age-keygen and 'backup keygen' make different
+		// types, and replacing a key takes both for a while.
+		for i, r := range all {
+			all[i] = unlabeled{r}
+		}
 	}
 	return all, nil
 }
+
+// unlabeled hides the labels by which age tells post-quantum recipients from others.
+type unlabeled struct{ age.Recipient }
 
 func postQuantum(r age.Recipient) bool {
 	_, is := r.(*age.HybridRecipient)
@@ -116,7 +123,7 @@ func oneTimeKey(other age.Recipient) (age.Identity, age.Recipient, error) {
 		}
 		return id, id.Recipient(), nil
 	}
-	id, err := age.GenerateX25519Identity() //nolint:staticcheck // age can't combine the other recipient with a post-quantum key
+	id, err := age.GenerateX25519Identity() //nolint:staticcheck // the other recipient is not post-quantum either
 	if err != nil {
 		return nil, nil, err
 	}
@@ -125,7 +132,7 @@ func oneTimeKey(other age.Recipient) (age.Identity, age.Recipient, error) {
 
 // NewKey returns the text of a new identity file, in the format of age-keygen, and its public key.
 func NewKey() (identity, recipient string, err error) {
-	id, err := age.GenerateX25519Identity() //nolint:staticcheck // a new key must work beside a schedule's X25519 keys
+	id, err := age.GenerateX25519Identity() //nolint:staticcheck // nodes of 0.7.0 accept only this type beside a schedule's X25519 keys
 	if err != nil {
 		return "", "", err
 	}
