@@ -282,3 +282,68 @@ func testJoinTokenEndsWithItsCreator(t *testing.T) {
 		t.Errorf("the token of another administrator: %v", err)
 	}
 }
+
+// postEdit sends a node its own rules with an edit, as 'access token --addr' does.
+func postEdit(t *testing.T, n *Node, token string, edit func(file string)) (status int) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "access.yaml")
+	rules, _ := n.trust.Policy.Shared()
+	if err := os.WriteFile(file, rules, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	edit(file)
+	rules, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	status, _ = withToken(t.Context(), n, token, "POST", apitypes.AccessFilePath, string(rules))
+	return status
+}
+
+func TestRevokedAdminLeavesNoTokens(t *testing.T) { inVirtualTime(t, testRevokedAdminLeavesNoTokens) }
+
+func testRevokedAdminLeavesNoTokens(t *testing.T) {
+	nodes, configs := startWithRoles(t, 3)
+	addAdminToken(t, configs[0].AccessFile, "former")
+	addAdminToken(t, configs[0].AccessFile, "hasty")
+	wantSync(t, nodes[0], map[string]string{"n2": apitypes.AccessObeys, "n3": apitypes.AccessObeys})
+	create := func(name string) func(string) { return func(file string) { addAdminToken(t, file, name) } }
+	if status := postEdit(t, nodes[2], "former", create("leaked")); status != http.StatusOK {
+		t.Fatalf("with a majority: status %d", status)
+	}
+	// The revocation has not reached n3 yet.
+	revoke(t, nodes[0], "hasty")
+	if status := postEdit(t, nodes[2], "hasty", create("spare")); status == http.StatusOK || acceptsToken(t, nodes[2], "spare") {
+		t.Errorf("just after the revocation: status %d", status)
+	}
+
+	for _, n := range nodes[:2] {
+		if err := n.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, "the link to end", func() bool { return !nodes[2].members.Linked(n.ID()) })
+	}
+	if _, err := access.Revoke(configs[0].AccessFile, "former"); err != nil {
+		t.Fatal(err)
+	}
+	if status := postEdit(t, nodes[2], "former", create("spare")); status != http.StatusServiceUnavailable {
+		t.Errorf("a new token without a majority: status %d", status)
+	}
+	for _, name := range []string{"leaked", "old-laptop"} {
+		status := postEdit(t, nodes[2], "former", func(file string) {
+			if _, err := access.Revoke(file, name); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if status != http.StatusOK {
+			t.Errorf("the revocation of %s without a majority: status %d", name, status)
+		}
+	}
+	nodes[0] = startNode(t, configs[0])
+	waitFor(t, "the revocations to spread", func() bool {
+		return !acceptsToken(t, nodes[2], "former") && !acceptsToken(t, nodes[0], "leaked")
+	})
+	if acceptsToken(t, nodes[0], "spare") || acceptsToken(t, nodes[2], "spare") {
+		t.Error("the token of the revoked administrator works")
+	}
+}

@@ -48,7 +48,7 @@ const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/sche
 	/v1/erasures /v1/topics /v1/backup/program /v1/types
 	/v1/failing /v1/failing/retry /v1/failing/discard /v1/backup/hold /v1/backup/release /v1/backup/rows /v1/restore /v1/restore/chunk
 	/v1/restore/state /v1/access/file /v1/certificates /v1/join-tokens /v1/join-tokens/revoke /v1/subscriptions /v1/subscriptions/show
-	/v1/access/sync /v1/certificates/sync /v1/certificates/sync/node
+	/v1/access/sync /v1/certificates/sync /v1/certificates/sync/node /v1/backup/revocations /v1/restore/revocations
 	/v1/work/pause /v1/work/resume /v1/dev/advance /v1/recover/transactions
 	/v1/subscriptions/create /v1/subscriptions/update /v1/subscriptions/pause /v1/subscriptions/resume /v1/subscriptions/delete
 	/v1/subscriptions/skip /v1/subscriptions/resend /v1/keyring /v1/keyring/add /v1/keyring/use /v1/keyring/remove /v1/keyring/node

@@ -56,7 +56,9 @@ type BackupManifest struct {
 	Programs []*ProgramDescription `protobuf:"bytes,82,rep,name=programs,proto3" json:"programs,omitempty"`
 	// What the backup lacks because no replica could read it: actors as kind/key, and descriptions of
 	// ranges of rows.
-	Skipped       []string `protobuf:"bytes,140,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	Skipped []string `protobuf:"bytes,140,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	// Unset if nothing was revoked, and in backups of older programs.
+	Revocations   *Revocations `protobuf:"bytes,150,opt,name=revocations,proto3" json:"revocations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -189,6 +191,86 @@ func (x *BackupManifest) GetSkipped() []string {
 	return nil
 }
 
+func (x *BackupManifest) GetRevocations() *Revocations {
+	if x != nil {
+		return x.Revocations
+	}
+	return nil
+}
+
+// Revocations are the credentials that a cluster's access file has revoked. They grant nothing, so a
+// forged backup gains no rights through them.
+type Revocations struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first 8 bytes of the hash of each revoked or removed token, in hexadecimal.
+	Tokens []string `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	// Names and serial numbers, as in the access file.
+	Certificates []string `protobuf:"bytes,2,rep,name=certificates,proto3" json:"certificates,omitempty"`
+	Users        []string `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
+	// The name of the cluster's first CA. Other clusters don't take the revocations of certificates.
+	Authority     string `protobuf:"bytes,4,opt,name=authority,proto3" json:"authority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Revocations) Reset() {
+	*x = Revocations{}
+	mi := &file_backup_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Revocations) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Revocations) ProtoMessage() {}
+
+func (x *Revocations) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Revocations.ProtoReflect.Descriptor instead.
+func (*Revocations) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Revocations) GetTokens() []string {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *Revocations) GetCertificates() []string {
+	if x != nil {
+		return x.Certificates
+	}
+	return nil
+}
+
+func (x *Revocations) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *Revocations) GetAuthority() string {
+	if x != nil {
+		return x.Authority
+	}
+	return ""
+}
+
 // ProgramDescription describes the behaviors of a program, so that another program can compare
 // itself with it. Messages are given by their full names.
 type ProgramDescription struct {
@@ -212,7 +294,7 @@ type ProgramDescription struct {
 
 func (x *ProgramDescription) Reset() {
 	*x = ProgramDescription{}
-	mi := &file_backup_proto_msgTypes[1]
+	mi := &file_backup_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -224,7 +306,7 @@ func (x *ProgramDescription) String() string {
 func (*ProgramDescription) ProtoMessage() {}
 
 func (x *ProgramDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[1]
+	mi := &file_backup_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -237,7 +319,7 @@ func (x *ProgramDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgramDescription.ProtoReflect.Descriptor instead.
 func (*ProgramDescription) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{1}
+	return file_backup_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ProgramDescription) GetNodes() []string {
@@ -301,7 +383,7 @@ type Declaration struct {
 
 func (x *Declaration) Reset() {
 	*x = Declaration{}
-	mi := &file_backup_proto_msgTypes[2]
+	mi := &file_backup_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +395,7 @@ func (x *Declaration) String() string {
 func (*Declaration) ProtoMessage() {}
 
 func (x *Declaration) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[2]
+	mi := &file_backup_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +408,7 @@ func (x *Declaration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Declaration.ProtoReflect.Descriptor instead.
 func (*Declaration) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{2}
+	return file_backup_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Declaration) GetSort() string {
@@ -394,7 +476,7 @@ type KindDescription struct {
 
 func (x *KindDescription) Reset() {
 	*x = KindDescription{}
-	mi := &file_backup_proto_msgTypes[3]
+	mi := &file_backup_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -406,7 +488,7 @@ func (x *KindDescription) String() string {
 func (*KindDescription) ProtoMessage() {}
 
 func (x *KindDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[3]
+	mi := &file_backup_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -419,7 +501,7 @@ func (x *KindDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindDescription.ProtoReflect.Descriptor instead.
 func (*KindDescription) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{3}
+	return file_backup_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *KindDescription) GetName() string {
@@ -494,7 +576,7 @@ type MethodDescription struct {
 
 func (x *MethodDescription) Reset() {
 	*x = MethodDescription{}
-	mi := &file_backup_proto_msgTypes[4]
+	mi := &file_backup_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -506,7 +588,7 @@ func (x *MethodDescription) String() string {
 func (*MethodDescription) ProtoMessage() {}
 
 func (x *MethodDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[4]
+	mi := &file_backup_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -519,7 +601,7 @@ func (x *MethodDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MethodDescription.ProtoReflect.Descriptor instead.
 func (*MethodDescription) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{4}
+	return file_backup_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MethodDescription) GetName() string {
@@ -573,7 +655,7 @@ type WorkflowDescription struct {
 
 func (x *WorkflowDescription) Reset() {
 	*x = WorkflowDescription{}
-	mi := &file_backup_proto_msgTypes[5]
+	mi := &file_backup_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -585,7 +667,7 @@ func (x *WorkflowDescription) String() string {
 func (*WorkflowDescription) ProtoMessage() {}
 
 func (x *WorkflowDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[5]
+	mi := &file_backup_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +680,7 @@ func (x *WorkflowDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDescription.ProtoReflect.Descriptor instead.
 func (*WorkflowDescription) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{5}
+	return file_backup_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WorkflowDescription) GetVersion() uint32 {
@@ -650,7 +732,7 @@ type BackupFile struct {
 
 func (x *BackupFile) Reset() {
 	*x = BackupFile{}
-	mi := &file_backup_proto_msgTypes[6]
+	mi := &file_backup_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +744,7 @@ func (x *BackupFile) String() string {
 func (*BackupFile) ProtoMessage() {}
 
 func (x *BackupFile) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[6]
+	mi := &file_backup_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -675,7 +757,7 @@ func (x *BackupFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupFile.ProtoReflect.Descriptor instead.
 func (*BackupFile) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{6}
+	return file_backup_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BackupFile) GetPartition() uint64 {
@@ -768,7 +850,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_backup_proto_msgTypes[7]
+	mi := &file_backup_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +862,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[7]
+	mi := &file_backup_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +875,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{7}
+	return file_backup_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BackupChunk) GetPartition() uint64 {
@@ -880,7 +962,7 @@ type BackupHold struct {
 
 func (x *BackupHold) Reset() {
 	*x = BackupHold{}
-	mi := &file_backup_proto_msgTypes[8]
+	mi := &file_backup_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +974,7 @@ func (x *BackupHold) String() string {
 func (*BackupHold) ProtoMessage() {}
 
 func (x *BackupHold) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[8]
+	mi := &file_backup_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +987,7 @@ func (x *BackupHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHold.ProtoReflect.Descriptor instead.
 func (*BackupHold) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{8}
+	return file_backup_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BackupHold) GetId() string {
@@ -939,7 +1021,7 @@ type BackupHeld struct {
 
 func (x *BackupHeld) Reset() {
 	*x = BackupHeld{}
-	mi := &file_backup_proto_msgTypes[9]
+	mi := &file_backup_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +1033,7 @@ func (x *BackupHeld) String() string {
 func (*BackupHeld) ProtoMessage() {}
 
 func (x *BackupHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[9]
+	mi := &file_backup_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +1046,7 @@ func (x *BackupHeld) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeld.ProtoReflect.Descriptor instead.
 func (*BackupHeld) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{9}
+	return file_backup_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BackupHeld) GetPartitions() []*HeldPartition {
@@ -990,7 +1072,7 @@ type HeldPartition struct {
 
 func (x *HeldPartition) Reset() {
 	*x = HeldPartition{}
-	mi := &file_backup_proto_msgTypes[10]
+	mi := &file_backup_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1084,7 @@ func (x *HeldPartition) String() string {
 func (*HeldPartition) ProtoMessage() {}
 
 func (x *HeldPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[10]
+	mi := &file_backup_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1097,7 @@ func (x *HeldPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldPartition.ProtoReflect.Descriptor instead.
 func (*HeldPartition) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{10}
+	return file_backup_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HeldPartition) GetPartition() uint64 {
@@ -1067,7 +1149,7 @@ type BackupRelease struct {
 
 func (x *BackupRelease) Reset() {
 	*x = BackupRelease{}
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1161,7 @@ func (x *BackupRelease) String() string {
 func (*BackupRelease) ProtoMessage() {}
 
 func (x *BackupRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1174,7 @@ func (x *BackupRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRelease.ProtoReflect.Descriptor instead.
 func (*BackupRelease) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{11}
+	return file_backup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BackupRelease) GetId() string {
@@ -1126,7 +1208,7 @@ type RestoreChunk struct {
 
 func (x *RestoreChunk) Reset() {
 	*x = RestoreChunk{}
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1220,7 @@ func (x *RestoreChunk) String() string {
 func (*RestoreChunk) ProtoMessage() {}
 
 func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1233,7 @@ func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChunk.ProtoReflect.Descriptor instead.
 func (*RestoreChunk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{12}
+	return file_backup_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RestoreChunk) GetStep() *RestoreStep {
@@ -1171,7 +1253,7 @@ type RestoreAsk struct {
 
 func (x *RestoreAsk) Reset() {
 	*x = RestoreAsk{}
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1265,7 @@ func (x *RestoreAsk) String() string {
 func (*RestoreAsk) ProtoMessage() {}
 
 func (x *RestoreAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1278,7 @@ func (x *RestoreAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAsk.ProtoReflect.Descriptor instead.
 func (*RestoreAsk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{13}
+	return file_backup_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RestoreAsk) GetPartitions() []uint64 {
@@ -1216,7 +1298,7 @@ type RestoreAnswer struct {
 
 func (x *RestoreAnswer) Reset() {
 	*x = RestoreAnswer{}
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1228,7 +1310,7 @@ func (x *RestoreAnswer) String() string {
 func (*RestoreAnswer) ProtoMessage() {}
 
 func (x *RestoreAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1241,7 +1323,7 @@ func (x *RestoreAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAnswer.ProtoReflect.Descriptor instead.
 func (*RestoreAnswer) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{14}
+	return file_backup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RestoreAnswer) GetPartitions() []*RestoreState {
@@ -1274,7 +1356,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_backup_proto_msgTypes[15]
+	mi := &file_backup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1368,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[15]
+	mi := &file_backup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1381,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{15}
+	return file_backup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RestoreState) GetPartition() uint64 {
@@ -1368,7 +1450,7 @@ type Senders struct {
 
 func (x *Senders) Reset() {
 	*x = Senders{}
-	mi := &file_backup_proto_msgTypes[16]
+	mi := &file_backup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1462,7 @@ func (x *Senders) String() string {
 func (*Senders) ProtoMessage() {}
 
 func (x *Senders) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[16]
+	mi := &file_backup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1475,7 @@ func (x *Senders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Senders.ProtoReflect.Descriptor instead.
 func (*Senders) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{16}
+	return file_backup_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Senders) GetPartitions() []uint64 {
@@ -1441,7 +1523,7 @@ type CopyReport struct {
 
 func (x *CopyReport) Reset() {
 	*x = CopyReport{}
-	mi := &file_backup_proto_msgTypes[17]
+	mi := &file_backup_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1453,7 +1535,7 @@ func (x *CopyReport) String() string {
 func (*CopyReport) ProtoMessage() {}
 
 func (x *CopyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[17]
+	mi := &file_backup_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1466,7 +1548,7 @@ func (x *CopyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReport.ProtoReflect.Descriptor instead.
 func (*CopyReport) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{17}
+	return file_backup_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CopyReport) GetPartition() uint64 {
@@ -1611,7 +1693,7 @@ type CopyReports struct {
 
 func (x *CopyReports) Reset() {
 	*x = CopyReports{}
-	mi := &file_backup_proto_msgTypes[18]
+	mi := &file_backup_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1705,7 @@ func (x *CopyReports) String() string {
 func (*CopyReports) ProtoMessage() {}
 
 func (x *CopyReports) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[18]
+	mi := &file_backup_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1718,7 @@ func (x *CopyReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReports.ProtoReflect.Descriptor instead.
 func (*CopyReports) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{18}
+	return file_backup_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CopyReports) GetNodeId() string {
@@ -1706,7 +1788,7 @@ type RecoverCopy struct {
 
 func (x *RecoverCopy) Reset() {
 	*x = RecoverCopy{}
-	mi := &file_backup_proto_msgTypes[19]
+	mi := &file_backup_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1800,7 @@ func (x *RecoverCopy) String() string {
 func (*RecoverCopy) ProtoMessage() {}
 
 func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[19]
+	mi := &file_backup_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1813,7 @@ func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverCopy.ProtoReflect.Descriptor instead.
 func (*RecoverCopy) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{19}
+	return file_backup_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecoverCopy) GetClusterId() string {
@@ -1811,7 +1893,7 @@ type EmptyGroup struct {
 
 func (x *EmptyGroup) Reset() {
 	*x = EmptyGroup{}
-	mi := &file_backup_proto_msgTypes[20]
+	mi := &file_backup_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1905,7 @@ func (x *EmptyGroup) String() string {
 func (*EmptyGroup) ProtoMessage() {}
 
 func (x *EmptyGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[20]
+	mi := &file_backup_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1918,7 @@ func (x *EmptyGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmptyGroup.ProtoReflect.Descriptor instead.
 func (*EmptyGroup) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{20}
+	return file_backup_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EmptyGroup) GetTime() int64 {
@@ -1864,7 +1946,7 @@ type RecoverDone struct {
 
 func (x *RecoverDone) Reset() {
 	*x = RecoverDone{}
-	mi := &file_backup_proto_msgTypes[21]
+	mi := &file_backup_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1958,7 @@ func (x *RecoverDone) String() string {
 func (*RecoverDone) ProtoMessage() {}
 
 func (x *RecoverDone) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[21]
+	mi := &file_backup_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +1971,7 @@ func (x *RecoverDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDone.ProtoReflect.Descriptor instead.
 func (*RecoverDone) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{21}
+	return file_backup_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RecoverDone) GetProblem() string {
@@ -1905,7 +1987,7 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"\fbackup.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\xd7\x03\n" +
+	"wire.proto\"\x93\x04\n" +
 	"\x0eBackupManifest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1d\n" +
@@ -1922,7 +2004,13 @@ const file_backup_proto_rawDesc = "" +
 	"\x06served\x18P \x03(\v2\x17.ringmaster.KindVersionR\x06served\x12\x12\n" +
 	"\x04lost\x18Q \x03(\x04R\x04lost\x12:\n" +
 	"\bprograms\x18R \x03(\v2\x1e.ringmaster.ProgramDescriptionR\bprograms\x12\x19\n" +
-	"\askipped\x18\x8c\x01 \x03(\tR\askipped\"\xe0\x01\n" +
+	"\askipped\x18\x8c\x01 \x03(\tR\askipped\x12:\n" +
+	"\vrevocations\x18\x96\x01 \x01(\v2\x17.ringmaster.RevocationsR\vrevocations\"}\n" +
+	"\vRevocations\x12\x16\n" +
+	"\x06tokens\x18\x01 \x03(\tR\x06tokens\x12\"\n" +
+	"\fcertificates\x18\x02 \x03(\tR\fcertificates\x12\x14\n" +
+	"\x05users\x18\x03 \x03(\tR\x05users\x12\x1c\n" +
+	"\tauthority\x18\x04 \x01(\tR\tauthority\"\xe0\x01\n" +
 	"\x12ProgramDescription\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x121\n" +
 	"\x05kinds\x18\x02 \x03(\v2\x1b.ringmaster.KindDescriptionR\x05kinds\x12\x14\n" +
@@ -2096,70 +2184,72 @@ func file_backup_proto_rawDescGZIP() []byte {
 	return file_backup_proto_rawDescData
 }
 
-var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_backup_proto_goTypes = []any{
 	(*BackupManifest)(nil),      // 0: ringmaster.BackupManifest
-	(*ProgramDescription)(nil),  // 1: ringmaster.ProgramDescription
-	(*Declaration)(nil),         // 2: ringmaster.Declaration
-	(*KindDescription)(nil),     // 3: ringmaster.KindDescription
-	(*MethodDescription)(nil),   // 4: ringmaster.MethodDescription
-	(*WorkflowDescription)(nil), // 5: ringmaster.WorkflowDescription
-	(*BackupFile)(nil),          // 6: ringmaster.BackupFile
-	(*BackupChunk)(nil),         // 7: ringmaster.BackupChunk
-	(*BackupHold)(nil),          // 8: ringmaster.BackupHold
-	(*BackupHeld)(nil),          // 9: ringmaster.BackupHeld
-	(*HeldPartition)(nil),       // 10: ringmaster.HeldPartition
-	(*BackupRelease)(nil),       // 11: ringmaster.BackupRelease
-	(*RestoreChunk)(nil),        // 12: ringmaster.RestoreChunk
-	(*RestoreAsk)(nil),          // 13: ringmaster.RestoreAsk
-	(*RestoreAnswer)(nil),       // 14: ringmaster.RestoreAnswer
-	(*RestoreState)(nil),        // 15: ringmaster.RestoreState
-	(*Senders)(nil),             // 16: ringmaster.Senders
-	(*CopyReport)(nil),          // 17: ringmaster.CopyReport
-	(*CopyReports)(nil),         // 18: ringmaster.CopyReports
-	(*RecoverCopy)(nil),         // 19: ringmaster.RecoverCopy
-	(*EmptyGroup)(nil),          // 20: ringmaster.EmptyGroup
-	(*RecoverDone)(nil),         // 21: ringmaster.RecoverDone
-	nil,                         // 22: ringmaster.KindDescription.BucketsEntry
-	(*Table)(nil),               // 23: ringmaster.Table
-	(*KindVersion)(nil),         // 24: ringmaster.KindVersion
-	(*Row)(nil),                 // 25: ringmaster.Row
-	(*AppliedRow)(nil),          // 26: ringmaster.AppliedRow
-	(*RestoreStep)(nil),         // 27: ringmaster.RestoreStep
-	(*RestoreProgress)(nil),     // 28: ringmaster.RestoreProgress
-	(*ReplicaAddress)(nil),      // 29: ringmaster.ReplicaAddress
-	(*Delivered)(nil),           // 30: ringmaster.Delivered
+	(*Revocations)(nil),         // 1: ringmaster.Revocations
+	(*ProgramDescription)(nil),  // 2: ringmaster.ProgramDescription
+	(*Declaration)(nil),         // 3: ringmaster.Declaration
+	(*KindDescription)(nil),     // 4: ringmaster.KindDescription
+	(*MethodDescription)(nil),   // 5: ringmaster.MethodDescription
+	(*WorkflowDescription)(nil), // 6: ringmaster.WorkflowDescription
+	(*BackupFile)(nil),          // 7: ringmaster.BackupFile
+	(*BackupChunk)(nil),         // 8: ringmaster.BackupChunk
+	(*BackupHold)(nil),          // 9: ringmaster.BackupHold
+	(*BackupHeld)(nil),          // 10: ringmaster.BackupHeld
+	(*HeldPartition)(nil),       // 11: ringmaster.HeldPartition
+	(*BackupRelease)(nil),       // 12: ringmaster.BackupRelease
+	(*RestoreChunk)(nil),        // 13: ringmaster.RestoreChunk
+	(*RestoreAsk)(nil),          // 14: ringmaster.RestoreAsk
+	(*RestoreAnswer)(nil),       // 15: ringmaster.RestoreAnswer
+	(*RestoreState)(nil),        // 16: ringmaster.RestoreState
+	(*Senders)(nil),             // 17: ringmaster.Senders
+	(*CopyReport)(nil),          // 18: ringmaster.CopyReport
+	(*CopyReports)(nil),         // 19: ringmaster.CopyReports
+	(*RecoverCopy)(nil),         // 20: ringmaster.RecoverCopy
+	(*EmptyGroup)(nil),          // 21: ringmaster.EmptyGroup
+	(*RecoverDone)(nil),         // 22: ringmaster.RecoverDone
+	nil,                         // 23: ringmaster.KindDescription.BucketsEntry
+	(*Table)(nil),               // 24: ringmaster.Table
+	(*KindVersion)(nil),         // 25: ringmaster.KindVersion
+	(*Row)(nil),                 // 26: ringmaster.Row
+	(*AppliedRow)(nil),          // 27: ringmaster.AppliedRow
+	(*RestoreStep)(nil),         // 28: ringmaster.RestoreStep
+	(*RestoreProgress)(nil),     // 29: ringmaster.RestoreProgress
+	(*ReplicaAddress)(nil),      // 30: ringmaster.ReplicaAddress
+	(*Delivered)(nil),           // 31: ringmaster.Delivered
 }
 var file_backup_proto_depIdxs = []int32{
-	23, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
-	6,  // 1: ringmaster.BackupManifest.files:type_name -> ringmaster.BackupFile
-	24, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
-	24, // 3: ringmaster.BackupManifest.served:type_name -> ringmaster.KindVersion
-	1,  // 4: ringmaster.BackupManifest.programs:type_name -> ringmaster.ProgramDescription
-	3,  // 5: ringmaster.ProgramDescription.kinds:type_name -> ringmaster.KindDescription
-	2,  // 6: ringmaster.ProgramDescription.declarations:type_name -> ringmaster.Declaration
-	4,  // 7: ringmaster.KindDescription.methods:type_name -> ringmaster.MethodDescription
-	4,  // 8: ringmaster.KindDescription.tasks:type_name -> ringmaster.MethodDescription
-	22, // 9: ringmaster.KindDescription.buckets:type_name -> ringmaster.KindDescription.BucketsEntry
-	5,  // 10: ringmaster.KindDescription.workflow:type_name -> ringmaster.WorkflowDescription
-	25, // 11: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
-	26, // 12: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
-	10, // 13: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
-	27, // 14: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
-	15, // 15: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
-	28, // 16: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
-	16, // 17: ringmaster.RestoreState.senders:type_name -> ringmaster.Senders
-	29, // 18: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
-	29, // 19: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
-	23, // 20: ringmaster.CopyReports.table:type_name -> ringmaster.Table
-	17, // 21: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
-	20, // 22: ringmaster.RecoverCopy.empty:type_name -> ringmaster.EmptyGroup
-	30, // 23: ringmaster.EmptyGroup.streams:type_name -> ringmaster.Delivered
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	24, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
+	7,  // 1: ringmaster.BackupManifest.files:type_name -> ringmaster.BackupFile
+	25, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
+	25, // 3: ringmaster.BackupManifest.served:type_name -> ringmaster.KindVersion
+	2,  // 4: ringmaster.BackupManifest.programs:type_name -> ringmaster.ProgramDescription
+	1,  // 5: ringmaster.BackupManifest.revocations:type_name -> ringmaster.Revocations
+	4,  // 6: ringmaster.ProgramDescription.kinds:type_name -> ringmaster.KindDescription
+	3,  // 7: ringmaster.ProgramDescription.declarations:type_name -> ringmaster.Declaration
+	5,  // 8: ringmaster.KindDescription.methods:type_name -> ringmaster.MethodDescription
+	5,  // 9: ringmaster.KindDescription.tasks:type_name -> ringmaster.MethodDescription
+	23, // 10: ringmaster.KindDescription.buckets:type_name -> ringmaster.KindDescription.BucketsEntry
+	6,  // 11: ringmaster.KindDescription.workflow:type_name -> ringmaster.WorkflowDescription
+	26, // 12: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
+	27, // 13: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
+	11, // 14: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
+	28, // 15: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
+	16, // 16: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
+	29, // 17: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
+	17, // 18: ringmaster.RestoreState.senders:type_name -> ringmaster.Senders
+	30, // 19: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
+	30, // 20: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
+	24, // 21: ringmaster.CopyReports.table:type_name -> ringmaster.Table
+	18, // 22: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
+	21, // 23: ringmaster.RecoverCopy.empty:type_name -> ringmaster.EmptyGroup
+	31, // 24: ringmaster.EmptyGroup.streams:type_name -> ringmaster.Delivered
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_backup_proto_init() }
@@ -2169,14 +2259,14 @@ func file_backup_proto_init() {
 	}
 	file_log_proto_init()
 	file_wire_proto_init()
-	file_backup_proto_msgTypes[19].OneofWrappers = []any{}
+	file_backup_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_backup_proto_rawDesc), len(file_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -274,6 +274,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 	callTimeout, statusTimeout := cfg.Limits.CallTimeout, cfg.Limits.StatusTimeout
 	s.access = &admin.Access{
 		Callers: p.callers, Audit: cfg.Audit, Names: p.names, Secure: cfg.TLS != nil, BodyBytes: cfg.Limits.BodyBytes,
+		Rules: cfg.PendingRules,
 	}
 	s.events = &admin.Events{
 		Reader: p.reader, Watches: p.watches, Names: p.names, Timeout: callTimeout, StatusTimeout: statusTimeout,

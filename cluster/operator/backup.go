@@ -128,6 +128,8 @@ type snapshot struct {
 	kinds []apitypes.KindView
 	// programs describe the programs of all nodes.
 	programs []*messages.ProgramDescription
+	// revocations may be nil.
+	revocations *messages.Revocations
 	// masters maps a node's address to the partitions that the node masters.
 	masters  map[string][]uint64
 	at       time.Time
@@ -150,6 +152,10 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 		return nil, err
 	}
 	s := &snapshot{id: randomID(), kinds: kinds.Kinds, programs: o.programs(ctx, t), topology: t, masters: masters, attempts: attempt}
+	s.revocations, err = o.revocations(ctx, t.address)
+	if err != nil {
+		return nil, err
+	}
 	err = o.take(ctx, cfg, s)
 	if err == nil {
 		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data",

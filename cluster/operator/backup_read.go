@@ -33,7 +33,7 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	m := &messages.BackupManifest{
 		Id: s.id, ClusterId: s.topology.status.ClusterID, Time: s.at.UnixNano(), Program: o.Program,
 		Files: make([]*messages.BackupFile, len(s.topology.status.Partitions)), Held: int64(s.paused), Attempts: uint32(s.attempts),
-		Lost: s.topology.status.LostPartitions, Programs: s.programs,
+		Lost: s.topology.status.LostPartitions, Programs: s.programs, Revocations: s.revocations,
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

@@ -268,6 +268,9 @@ func (r *restore) run(ctx context.Context) error {
 	r.epoch = change.GetEpoch()
 	r.age = max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
+	if err := r.restoreRevocations(ctx); err != nil {
+		return r.failed(ctx, err)
+	}
 	r.restored = backups.NewTally(r.o.Say, "restored", r.count)
 	// This continues from where an earlier restore stopped.
 	if err := r.eachChunk(ctx, r.sendChunk); err != nil {

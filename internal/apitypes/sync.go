@@ -55,3 +55,20 @@ type NodeCAs struct {
 	// Previous are the CAs that the node still accepts, although the CA of the node that answers has replaced them.
 	Previous []string `json:"previous,omitempty"`
 }
+
+// Paths that carry a messages.Revocations, as JSON, from a cluster through its backup into a new cluster.
+const (
+	BackupRevocationsPath = "/v1/backup/revocations"
+	// RestoreRevocationsPath answers with a [RestoredRevocations].
+	RestoreRevocationsPath = "/v1/restore/revocations"
+)
+
+// RestoredRevocations says what a cluster has done with the revocations in a backup.
+type RestoredRevocations struct {
+	// Revoked are the credentials that its access file accepted, such as "token web".
+	Revoked []string `json:"revoked,omitempty"`
+	// Members are the names of certificates that were not revoked, because members have them.
+	Members []string `json:"members,omitempty"`
+	// Problem is why nothing was revoked.
+	Problem string `json:"problem,omitempty"`
+}

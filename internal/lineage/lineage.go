@@ -43,12 +43,14 @@ func IsSuccessor(ca pkix.Name) bool {
 	return rotations > 0
 }
 
-// Related reports whether two CAs belong to one cluster.
-func Related(a, b pkix.Name) bool {
-	firstOfA, _ := parse(a)
-	firstOfB, _ := parse(b)
-	return firstOfA == firstOfB
+// First returns the name of the first CA of the cluster to which a CA belongs.
+func First(ca pkix.Name) string {
+	first, _ := parse(ca)
+	return first
 }
+
+// Related reports whether two CAs belong to one cluster.
+func Related(a, b pkix.Name) bool { return First(a) == First(b) }
 
 // Replaces reports whether a is a newer CA of the cluster than b. If operators have rotated one CA on two nodes at once,
 // the names decide.

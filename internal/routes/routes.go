@@ -237,8 +237,10 @@ var table = []Route{
 		"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. " +
 			"With `kind`, streams only what an export needs; with `skip_damaged=true`, leaves out damaged actors.",
 	},
+	{"GET /v1/backup/revocations", Operate | ReadState, "", "Lists the revoked credentials for the manifest of a backup."},
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},
+	{"POST /v1/restore/revocations", Operate, "restore revocations", "During a restore, revokes the credentials that the backup lists."},
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},
 	{"POST /v1/work/pause", Operate, "pause work", "Pauses the timers, tasks or subscriptions of the cluster."},
 	{"POST /v1/work/resume", Operate, "resume work", "Resumes paused timers, tasks or subscriptions."},
@@ -246,7 +248,7 @@ var table = []Route{
 	{"POST /v1/recover/copy", Operate, "recover replica", "Makes this node's replica the only voter of its group."},
 	{"POST /v1/recover", Operate, "recover", "Records the recovered partitions in the ring's table."},
 
-	{"POST /v1/access/file", Admin, "", "Merges another node's access file into this node's."},
+	{"POST /v1/access/file", Admin, "", "Merges an access file into this node's. Without a majority, clients can only revoke."},
 	{"POST /v1/access/sync", Admin, "", "Gives this node's access rules to all nodes now, and says which of them obey."},
 	{"POST /v1/certificates/sync", Admin, "", "Makes all nodes check their certificates now, and lists their CAs."},
 	{"POST /v1/certificates/sync/node", Admin, "", "Makes this node check its certificates now; other nodes send it."},

@@ -49,6 +49,23 @@ func (s *Share) Sync(ctx context.Context) *apitypes.AccessSync {
 	return view
 }
 
+// Refresh exchanges the rules with all members, and reports whether a majority took part. 'access revoke' succeeds only if at least
+// half of the members obey, so this node then has every revocation that has succeeded.
+func (s *Share) Refresh(ctx context.Context) bool {
+	view := s.Sync(ctx)
+	members, reached := 1, 1
+	for _, n := range view.Others {
+		if n.Removed {
+			continue
+		}
+		members++
+		if n.State == apitypes.AccessObeys {
+			reached++
+		}
+	}
+	return !view.Removed && 2*reached > members
+}
+
 func (s *Share) syncWith(ctx context.Context, n otherNode) apitypes.NodeAccess {
 	result := apitypes.NodeAccess{Name: n.GetName(), Removed: n.removed, State: apitypes.AccessUnreachable, Reason: "it is down or cut off"}
 	if _, revision := s.policy.Shared(); revision == 0 {

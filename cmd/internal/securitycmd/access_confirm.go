@@ -78,7 +78,11 @@ func (p *accessPath) confirm(ctx context.Context, env *cli.Env, c accessChange) 
 	clients, known := p.clients()
 	view, node, err := syncAccess(ctx, clients)
 	// The node of the file is down, has left, or uses another file by now. A member takes the change all the same.
-	if err == nil && !view.Removed && !obeys(view, c.inForce) && repeatAt(ctx, node, view.Rules, c) == nil {
+	if err == nil && !view.Removed && !obeys(view, c.inForce) {
+		failure := repeatAt(ctx, node, view.Rules, c)
+		if e, ok := errors.AsType[*nodehttp.Error](failure); ok && e.StatusCode == http.StatusServiceUnavailable {
+			return exit.Errorf(exit.Incomplete, "no member obeys %s: %w", c.noun, failure)
+		}
 		view, _, err = syncAccess(ctx, []nodeClient{node})
 		if err == nil && obeys(view, c.inForce) {
 			env.Say("the cluster did not get %s from %s, so it was also made in %s on %s", c.noun, p.name(), view.File, view.Node)

@@ -2,6 +2,8 @@ package admin
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"net"
 	"net/http"
 	"sync/atomic"
@@ -16,6 +18,8 @@ import (
 // Access serves a client's own rights, the access file and the audit log.
 type Access struct {
 	Callers auth.Callers
+	// Rules is nil for a node that shares its rules with no other.
+	Rules auth.PendingRules
 	// Audit may be nil.
 	Audit *access.AuditLog
 	Names *httpio.Names
@@ -94,8 +98,8 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 	}
 	// A command may have edited the file just now, and asked another node about it. Problem reports an error.
 	_, _ = a.Callers.Policy.Reload()
-	if _, err := a.Callers.Policy.Adopt(text); err != nil {
-		httpio.Invalid("%v", err).Write(w)
+	if p := a.adopt(r.Context(), text); p != nil {
+		p.Write(w)
 		return
 	}
 	own, revision := a.Callers.Policy.Shared()
@@ -103,6 +107,39 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 		own = nil
 	}
 	httpio.WriteBody(w, http.StatusOK, "application/yaml", own)
+}
+
+// adopt merges the file in a request. An administrator may have been revoked on members that this node has not heard from, and must
+// not leave new credentials behind. So a client can grant rights only after a majority has confirmed its own.
+func (a *Access) adopt(ctx context.Context, text []byte) *httpio.Problem {
+	client, policy := a.Callers.Of(ctx), a.Callers.Policy
+	hasMajority := true
+	if a.Rules != nil && !client.Node && isShared(text) {
+		hasMajority = a.Rules.Refresh(ctx)
+		if now, err := policy.Authenticate(ctx, client.Credentials); err != nil || !now.Has(access.Admin) {
+			return httpio.NewProblem(http.StatusForbidden, apitypes.CodeForbidden, "the client has just lost the role admin")
+		}
+	}
+	var err error
+	if hasMajority {
+		_, err = policy.Adopt(text)
+	} else {
+		err = policy.AdoptRevocations(text)
+	}
+	switch {
+	case errors.Is(err, access.ErrOtherEdits):
+		return httpio.Unavailable(a.Names.Self() + " does not reach most members, so it takes only revocations from clients; " +
+			"use another node, or edit the access file on this node's machine")
+	case err != nil:
+		return httpio.Invalid("%v", err)
+	}
+	return nil
+}
+
+// isShared reports whether a file has a revision. A client sends one without, to read the node's.
+func isShared(text []byte) bool {
+	f, err := access.Parse(text)
+	return err == nil && f.Revision > 0
 }
 
 func (a *Access) serveAudit(r *http.Request) (any, *httpio.Problem) {

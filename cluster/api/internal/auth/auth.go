@@ -34,12 +34,14 @@ func WithCaller(ctx context.Context, c *Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, c)
 }
 
-// PendingRules tells whether a new node has received the access rules of its cluster.
+// PendingRules tells whether a node has received the access rules of its cluster.
 type PendingRules interface {
 	// Informed is cheap, and stays true.
 	Informed() bool
 	// Await waits for the rules. After an error, the request must not run. onlyViews means that it changes nothing, and reads no state.
 	Await(ctx context.Context, onlyViews bool) error
+	// Refresh fetches the rules of the other members, and reports whether it has reached a majority.
+	Refresh(ctx context.Context) bool
 }
 
 // Callers finds the clients of requests.
