@@ -16,7 +16,8 @@
 // In a turn, a loop over a map is reported if it sends, forwards, emits, starts a task or run, draws from Tx.Rand, puts an entry
 // under another key, or appends to a message field that stays unsorted. In a workflow, it is reported if it starts a
 // step, waits, draws from Run.Rand, builds a string or an unsorted slice, adds floats, picks an entry, or stops early.
-// maps.Keys, maps.Values and maps.All count too. A signal's timeout is reported if it is a difference or max(d, 0), also
+// maps.Keys, maps.Values and maps.All count too, and so do encoders that don't sort maps.
+// A signal's timeout is reported if it is a difference or max(d, 0), also
 // through local variables, unless the function checks for 0.
 //
 // The rules do not apply to tasks, the functions passed to actors.Do and DoWith. Test files are not
@@ -107,7 +108,7 @@ func run(pass *analysis.Pass) (any, error) {
 		c.module = pass.Module.Path
 	}
 	if c.module == "" && !c.importsActors() {
-		return []analysis.Diagnostic(nil), nil // the standard library: see knownPackages
+		return []analysis.Diagnostic(nil), nil // the standard library: see standardPackages
 	}
 	c.suppressed = findSuppressions(pass)
 	c.findUnits()

@@ -139,6 +139,7 @@ func (w *walker) call(n *ast.CallExpr) bool {
 		return false
 	}
 	w.put(n, fn)
+	w.encodes(n, fn)
 	if i, ok := mutated(fn); ok {
 		w.mutates(n, fn, i)
 		return true

@@ -20,59 +20,16 @@ type knownPackage struct {
 // timestampPath is the package of protobuf's timestamps.
 const timestampPath = "google.golang.org/protobuf/types/known/timestamppb"
 
-// knownPackages are keyed by import path.
+// knownPackages are those of other modules, by import path.
 var knownPackages = map[string]knownPackage{
-	"time": {names: map[string]ruleName{
-		"Now": clock, "Since": clock, "Until": clock, "Sleep": waiting,
-		"After": timers, "AfterFunc": timers, "NewTimer": timers, "NewTicker": timers, "Tick": timers,
-	}},
-
 	timestampPath: {names: map[string]ruleName{"Now": clock}},
 	clientPath:    {names: map[string]ruleName{"Client.Go": calls}},
 
-	"math/rand": {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
-	"math/rand/v2": {
-		rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"},
-	},
-	"crypto/rand":  {rule: randomness},
-	"hash/maphash": {names: map[string]ruleName{"MakeSeed": randomness}},
 	"github.com/google/uuid": {names: map[string]ruleName{
 		"New": randomness, "NewString": randomness, "NewRandom": randomness,
 		"NewUUID": randomness, "NewV6": randomness, "NewV7": randomness,
 	}},
 
-	"net": {rule: networkAndFiles, harmless: []string{
-		"IP", "IPMask", "IPNet", "HardwareAddr", "Flags", "ParseIP", "ParseCIDR", "ParseMAC", "IPv4", "IPv4Mask", "CIDRMask",
-		"JoinHostPort", "SplitHostPort", "ErrClosed", "IPv4zero", "IPv6zero", "IPv6loopback",
-	}},
-	"net/http": {rule: networkAndFiles, harmless: []string{
-		"Header", "Cookie", "ConnState", "SameSite", "StatusText", "CanonicalHeaderKey",
-		"DetectContentType", "ParseTime", "ParseCookie", "ParseSetCookie",
-	}},
-	"net/rpc":  {rule: networkAndFiles},
-	"net/smtp": {rule: networkAndFiles, harmless: []string{"PlainAuth", "CRAMMD5Auth"}},
-	"os": {rule: networkAndFiles, names: map[string]ruleName{"Stdout": printing, "Stderr": printing}, harmless: []string{
-		"IsExist", "IsNotExist", "IsPermission", "IsTimeout", "IsPathSeparator", "ErrNotExist", "ErrExist", "ErrPermission", "ErrInvalid",
-		"ErrClosed", "ErrDeadlineExceeded", "FileMode", "PathError", "Expand",
-	}},
-	"os/exec":   {rule: networkAndFiles, harmless: []string{"Error", "ExitError", "ErrNotFound"}},
-	"os/signal": {rule: networkAndFiles},
-	"io/ioutil": {rule: networkAndFiles, harmless: []string{"ReadAll", "NopCloser", "Discard"}},
-	"path/filepath": {names: map[string]ruleName{
-		"Walk": networkAndFiles, "WalkDir": networkAndFiles, "Glob": networkAndFiles, "EvalSymlinks": networkAndFiles,
-	}},
-	"syscall": {rule: networkAndFiles, harmless: []string{"Errno", "Signal"}},
-	"database/sql": {
-		rule: networkAndFiles, harmless: []string{
-			"Null", "NullString", "NullInt64", "NullInt32", "NullInt16", "NullByte", "NullBool",
-			"NullFloat64", "NullTime", "Named", "ErrNoRows", "ErrTxDone", "ErrConnDone",
-		},
-	},
-
-	"sync": {names: map[string]ruleName{
-		"WaitGroup.Wait": waiting, "WaitGroup.Go": goroutines, "Cond.Wait": waiting,
-		"Mutex.Lock": waiting, "RWMutex.Lock": waiting, "RWMutex.RLock": waiting, "Locker.Lock": waiting,
-	}},
 	"golang.org/x/sync/errgroup": {
 		names: map[string]ruleName{"Group.Go": goroutines, "Group.TryGo": goroutines, "Group.Wait": waiting},
 	},
@@ -91,7 +48,8 @@ var knownPackages = map[string]knownPackage{
 
 // starters run their argument on another goroutine.
 var starters = []string{
-	"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/sync/errgroup.Group.Go", "golang.org/x/sync/errgroup.Group.TryGo",
+	"time.AfterFunc", "context.AfterFunc", "sync.WaitGroup.Go",
+	"golang.org/x/sync/errgroup.Group.Go", "golang.org/x/sync/errgroup.Group.TryGo",
 }
 
 // ordered lists the methods in package actors whose effects depend on the order of the calls. Tx
@@ -117,9 +75,16 @@ var mutators = map[string]int{
 	"google.golang.org/protobuf/proto.Reset":                  0,
 	"google.golang.org/protobuf/proto.Unmarshal":              1,
 	"google.golang.org/protobuf/encoding/protojson.Unmarshal": 1,
-	"encoding/json.Unmarshal":                                 1,
-	"sync.Map.Store":                                          -1,
-	"sync.Map.LoadOrStore":                                    -1, "sync.Map.LoadAndDelete": -1, "sync.Map.Delete": -1,
+
+	"encoding/json.Unmarshal": 1, "encoding/json.Decoder.Decode": 0, "encoding/xml.Unmarshal": 1, "encoding/xml.Decoder.Decode": 0,
+	"encoding/json/v2.Unmarshal": 1, "encoding/json/v2.UnmarshalRead": 1, "encoding/json/v2.UnmarshalDecode": 1,
+	"encoding/gob.Decoder.Decode": 0, "encoding/asn1.Unmarshal": 1, "encoding/binary.Read": 2, "encoding/binary.Decode": 2,
+	"container/heap.Init": 0, "container/heap.Push": 0, "container/heap.Pop": 0, "container/heap.Remove": 0, "container/heap.Fix": 0,
+	"container/list.List.PushBack": -1, "container/list.List.PushFront": -1, "container/list.List.Remove": -1,
+	"container/list.List.MoveToBack": -1, "container/list.List.MoveToFront": -1,
+	"bytes.Buffer.Write": -1, "bytes.Buffer.WriteString": -1, "bytes.Buffer.WriteByte": -1, "bytes.Buffer.Reset": -1,
+	"strings.Builder.Write": -1, "strings.Builder.WriteString": -1, "strings.Builder.WriteByte": -1, "strings.Builder.Reset": -1,
+	"sync.Map.Store": -1, "sync.Map.LoadOrStore": -1, "sync.Map.LoadAndDelete": -1, "sync.Map.Delete": -1,
 	"sync.Map.Swap": -1, "sync.Map.CompareAndSwap": -1, "sync.Map.CompareAndDelete": -1, "sync.Map.Clear": -1,
 }
 
@@ -147,9 +112,9 @@ func forbidden(obj types.Object) (ruleName, bool) {
 	if callsCluster(obj) {
 		return calls, true
 	}
-	f, known := knownPackages[obj.Pkg().Path()]
-	if !known {
-		return "", false
+	f, standard := standardPackages[obj.Pkg().Path()]
+	if !standard {
+		f = knownPackages[obj.Pkg().Path()]
 	}
 	name := localName(obj)
 	if r, ok := f.names[name]; ok {

@@ -63,8 +63,8 @@ func (w *walker) unordered(e ast.Expr, t types.Type) bool {
 
 // listsMap reports whether a function returns the entries of a map in the map's order. fn may be nil.
 func listsMap(fn *types.Func) bool {
-	return fn != nil &&
-		slices.Contains([]string{"maps.All", "maps.Keys", "maps.Values"}, strings.TrimPrefix(fullName(fn), "golang.org/x/exp/"))
+	listing := []string{"maps.All", "maps.Keys", "maps.Values", "reflect.Value.MapKeys", "reflect.Value.MapRange", "sync.Map.Range"}
+	return fn != nil && slices.Contains(listing, strings.TrimPrefix(fullName(fn), "golang.org/x/exp/"))
 }
 
 // appends describes an append in the loop to a field of a message, unless the field is sorted

@@ -22,6 +22,7 @@ const (
 	shared          ruleName = "shared-variables"
 	networkAndFiles ruleName = "network-and-files"
 	printing        ruleName = "network-and-files/output"
+	process         ruleName = "network-and-files/process"
 	clock           ruleName = "clock"
 	timers          ruleName = "timers"
 	randomness      ruleName = "randomness"
@@ -29,6 +30,7 @@ const (
 	taskContext     ruleName = "task-context"
 	keeping         ruleName = "keeping-the-tx"
 	order           ruleName = "map-order"
+	encodedOrder    ruleName = "map-order/encoding"
 	queries         ruleName = "queries"
 	wrappedState    ruleName = "queries/around"
 	forwarding      ruleName = "forward"
@@ -81,6 +83,10 @@ var turnRules = map[ruleName]rule{
 		"the output names neither the actor nor the trace, and repeats whenever a check runs the turn again",
 		"log with tx.Logger() or v.Logger()",
 	},
+	process: {
+		"it concerns the process, which differs from node to node",
+		"do it in a task (Task.Go and actors.Do), or before the behavior is defined",
+	},
 	clock: {
 		"the node's clock differs from run to run, so a simulation cannot repeat the turn",
 		"use the Now of the Tx or View",
@@ -109,6 +115,10 @@ var turnRules = map[ruleName]rule{
 	order: {
 		"the order of a map changes from run to run, and the effects are in that order",
 		"range over slices.Sorted(maps.Keys(m))",
+	},
+	encodedOrder: {
+		"the order of a map changes from run to run, and so do the bytes",
+		"use encoding/json/v2 with json.Deterministic(true)",
 	},
 	queries: {
 		"a query only reads: it fails when it has changed the state",

@@ -41,6 +41,10 @@ var workflowRules = map[ruleName]rule{
 		"every replay repeats the output",
 		"log with r.Logger()",
 	},
+	process: {
+		"it concerns the process, and a replay may run in another",
+		"do it in a task, and run that with workflow.Task",
+	},
 	clock: {
 		"every replay sees another time",
 		"use r.Now()",
@@ -68,6 +72,10 @@ var workflowRules = map[ruleName]rule{
 	unsorted: {
 		"every replay has another order, and so other values",
 		"sort the result, or range over slices.Sorted(maps.Keys(m))",
+	},
+	encodedOrder: {
+		"every replay has another order, and so other bytes",
+		"use encoding/json/v2 with json.Deterministic(true)",
 	},
 	deferring: {
 		"it runs at every wait, not only at the end",
