@@ -20,6 +20,9 @@ import (
 // connection or the window of its stream.
 const incompleteBytes = 32 << 10
 
+// lingerTimeout is how long a client may continue to send a body after its response.
+const lingerTimeout = 2 * time.Second
+
 // timedBody is a request body with a time limit, whose memory counts until it is complete. Otherwise, senders that stop in the
 // middle would occupy their connections and their memory forever.
 type timedBody struct {
@@ -35,6 +38,8 @@ type timedBody struct {
 	arrived int
 	// complete is set at the end of the body.
 	complete atomic.Bool
+	// failed is set after any other error.
+	failed bool
 	// cancel, if set, ends the body's wait for memory.
 	cancel atomic.Pointer[context.CancelFunc]
 }
@@ -89,6 +94,22 @@ func (b *timedBody) interrupt() {
 	}
 }
 
+// linger discards the rest of a large body of HTTP/1.1 whose response is complete. To close a socket with unread data resets it,
+// and a client that is still sending would report that instead of the response.
+func (b *timedBody) linger(w http.ResponseWriter, r *http.Request) {
+	small := r.ContentLength >= 0 && r.ContentLength <= dispatch.SmallBody
+	if r.ProtoMajor != 1 || small || b.complete.Load() || b.failed {
+		return
+	}
+	// Without a length, the client would see the end of the response only after the wait.
+	if w.Header().Get("Content-Length") == "" || b.control.Flush() != nil {
+		return
+	}
+	if b.control.SetReadDeadline(time.Now().Add(min(lingerTimeout, b.timeout))) == nil {
+		_, _ = io.Copy(io.Discard, b.ReadCloser) // until the body ends or the client closes
+	}
+}
+
 // end follows the handler of a request. An interruption just after the last read makes net/http cancel all further requests of
 // the connection, so that must close.
 func (b *timedBody) end(r *http.Request) {
@@ -99,6 +120,7 @@ func (b *timedBody) end(r *http.Request) {
 
 // evicted returns the error of an evicted body.
 func (b *timedBody) evicted() error {
+	b.failed = true
 	_ = b.control.SetReadDeadline(time.Unix(1, 0)) // after a renewal, the server would wait for the rest
 	if b.rpc {
 		return httpio.RPCError(httpio.OverloadedReply(httpio.Overloaded(httpio.ErrBodyEvicted.Error())))
@@ -118,6 +140,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.left -= n
 	b.arrived += n
+	b.failed = err != nil && !errors.Is(err, io.EOF)
 	switch {
 	case errors.Is(err, io.EOF):
 		b.complete.Store(true)

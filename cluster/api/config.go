@@ -112,7 +112,8 @@ type Limits struct {
 	// further limits follow from it. Requests over HTTP and gRPC that wait for a reply may use the same amount, at 16 KiB each.
 	// Connections that have not sent a request yet may use half, and the receive buffers of HTTP/2 a quarter. Default 256 MiB.
 	RequestBytes int
-	// HeaderBytes limits the headers of a request. Default 64 KiB.
+	// HeaderBytes limits the URL and the headers of a request together. Default 192 KiB: percent-encoding can triple the size of
+	// a filter.
 	HeaderBytes int
 	// IdempotencyKeyBytes limits the value of the header Idempotency-Key. Default 256.
 	IdempotencyKeyBytes int
@@ -225,7 +226,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.BodyBytes, 1<<20)
 	set(&l.CallBytes, 96<<20)
 	set(&l.RequestBytes, 256<<20)
-	set(&l.HeaderBytes, 64<<10)
+	set(&l.HeaderBytes, 192<<10)
 	set(&l.IdempotencyKeyBytes, 256)
 	set(&l.HeaderTimeout, 5*time.Second)
 	set(&l.BodyTimeout, 20*time.Second)

@@ -79,12 +79,18 @@ func cutPath(path, prefix string) (rest string, ok bool) {
 // routeOf is the route of a request to an endpoint, as in the table of package access.
 func routeOf(r *http.Request) string {
 	switch {
-	case r.URL.Path == httpio.ReadyPath && r.URL.Query().Has("verbose"):
+	case r.URL.Path == httpio.ReadyPath && verbose(r):
 		return access.RouteReadyVerbose
 	case r.Method == http.MethodHead:
 		return http.MethodGet + " " + r.URL.Path
 	}
 	return r.Method + " " + r.URL.Path
+}
+
+// verbose reports whether a probe asks for its checks.
+func verbose(r *http.Request) bool {
+	is, _ := httpio.BoolParameter(r.URL.Query(), "verbose", false) // the handler reports the problem
+	return is
 }
 
 // isList reports whether a route serves lists for clients.
@@ -104,7 +110,9 @@ func checkRequest(r *http.Request, e httpio.Endpoint) *httpio.Problem {
 		return httpio.NotAllowed(r.Method, r.URL.Path, strings.Join(e.Methods, ", "))
 	}
 	if !e.RPC {
-		return nil
+		// Handlers and the guard may then use URL.Query, which drops what it cannot parse.
+		_, p := httpio.DecodeQuery(r)
+		return p
 	}
 	kind := r.Header.Get("Content-Type")
 	if kind == "application/grpc" || kind == "application/grpc+proto" || kind == "application/json" { // parsing allocates

@@ -192,6 +192,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = withBodyTimeout(w, r, &s.cfg.Limits, s.incomplete, endpoint)
 	if timed, ok := r.Body.(*timedBody); ok {
 		defer timed.end(r)
+		defer timed.linger(w, r)
 	}
 	body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint)
 	if body != nil {

@@ -184,7 +184,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Tunnels: cfg.Tunnels, Forwarder: forwarder, TLS: cfg.TLS, Self: func() string { return cfg.Engine.Route().GetNodeId() },
 	}
 	subscribers := &calls.Subscribers{Hub: p.hub, Callers: p.callers}
-	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}
+	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser, Forwarder: forwarder}
 	s.router.outcomes = outcomes
 	s.router.actors = &calls.Actors{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,

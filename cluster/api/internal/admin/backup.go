@@ -258,6 +258,11 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 		httpio.Invalid("partition %.40q is not a number", q.Get("partition")).Write(w)
 		return
 	}
+	skipDamaged, p := httpio.BoolParameter(q, "skip_damaged", false)
+	if p != nil {
+		p.Write(w)
+		return
+	}
 	view := b.Views.take(q.Get("id"), partition)
 	if view == nil {
 		httpio.NewProblem(http.StatusNotFound, "not_found",
@@ -269,7 +274,7 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 	if kind := cmp.Or(view.kind, q.Get("kind")); kind != "" {
 		view.limitToKind(kind)
 	}
-	if q.Get("skip_damaged") == "true" {
+	if skipDamaged {
 		view.skipDamaged()
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")

@@ -67,21 +67,22 @@ func (f *Failing) serve(r *http.Request, action messages.FailingAction) (any, *h
 func parseFailing(
 	r *http.Request, action messages.FailingAction, count uint64,
 ) (*messages.AskFailing, []uint64, *httpio.Problem) {
-	query := r.URL.Query()
-	rest := r.Clone(r.Context())
-	ids := query["id"]
-	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool {
-		return strings.HasPrefix(p, "id=")
-	}), "&")
-	values, p := httpio.ParseQuery(rest, "id", "all", "kind", "key", "limit")
+	values, p := httpio.ParseRepeatingQuery(r, "id", "id", "all", "kind", "key", "limit")
 	if p != nil {
 		return nil, nil, p
 	}
+	ids := values["id"]
+	all, p := httpio.BoolParameter(values, "all", false)
+	if p != nil {
+		return nil, nil, p
+	}
+	// A variable that a script left empty by mistake must not discard all work.
+	ambiguous := all == (len(ids) > 0) || (all && values.Get("all") == "")
 	limit, err := strconv.ParseUint(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)), 10, 32)
-	switch all := values.Get("all") == "true"; {
+	switch {
 	case err != nil || limit > directory.ListLimitMax:
 		return nil, nil, httpio.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
-	case action != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED && all == (len(ids) > 0):
+	case action != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED && ambiguous:
 		return nil, nil, httpio.Invalid("select the work with id=ID or with all=true")
 	case values.Has("kind") && values.Get("kind") == "", values.Has("key") && values.Get("key") == "":
 		return nil, nil, httpio.Invalid("kind or key is empty; leave it out to select all")

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -141,14 +142,21 @@ func (s *Status) refuseProbe(w http.ResponseWriter, r *http.Request, message, re
 // serveReady answers 200 if this node is ready or, with ?serving, if it should get calls. With ?verbose it lists its checks,
 // one per line.
 func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	serving, invalid := httpio.BoolParameter(query, servingProbe, false)
+	verbose, p := httpio.BoolParameter(query, "verbose", false)
+	if p := cmp.Or(invalid, p); p != nil {
+		p.Write(w)
+		return
+	}
 	status, err := s.read(r.Context())
 	var reasons []string
 	if err != nil {
 		reasons = []string{err.Error()}
-	} else if !status.Serving || !r.URL.Query().Has(servingProbe) {
+	} else if !status.Serving || !serving {
 		reasons = status.Reasons
 	}
-	if r.URL.Query().Has("verbose") {
+	if verbose {
 		serveChecks(w, status, reasons)
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"net/http/httputil"
+	"net/url"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -45,7 +45,8 @@ func (f *Forwarder) mayForward(r *http.Request) bool {
 // Match reports whether a request is for a kind that only other nodes serve. rest is the part of
 // its path that starts with the kind.
 func (f *Forwarder) Match(r *http.Request, rest string) (httpio.Match, bool) {
-	if kind, _, _ := strings.Cut(rest, "/"); f.Kinds.Get(kind) == nil {
+	escaped, _, _ := strings.Cut(rest, "/")
+	if kind, err := url.PathUnescape(escaped); err == nil && f.Kinds.Get(kind) == nil {
 		if node := f.nodeFor(r, kind); node != "" {
 			return httpio.MatchTo(access.RouteForward, httpio.Target{}, func(w http.ResponseWriter, r *http.Request) {
 				f.forward(w, r, kind, node)
@@ -68,57 +69,24 @@ func (f *Forwarder) nodeFor(r *http.Request, kind string) (node string) {
 
 // forward sends a request to another node that serves its kind.
 func (f *Forwarder) forward(w http.ResponseWriter, r *http.Request, kind, name string) {
-	f.proxy(w, r, name, func(w http.ResponseWriter, r *http.Request, err error) {
-		f.notForwarded(r, kind, name, err).Write(w)
-	})
+	f.sendTo(w, r, name, func(err error) *httpio.Problem { return f.notForwarded(r, kind, name, err) })
 }
 
-// proxy sends a request to another node, with the rights of its caller.
-func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, failed func(http.ResponseWriter, *http.Request, error)) {
-	scheme := "http"
-	if f.Secure {
-		scheme = "https"
-	}
-	f.stream(w, r, &httputil.ReverseProxy{
-		Transport: f.Transport,
-		Rewrite: func(p *httputil.ProxyRequest) {
-			p.Out.URL.Scheme = scheme
-			p.Out.URL.Host = ring.MemberByName(f.Engine.Table(), name).GetApiAddress()
-			p.Out.Host = ""
-			p.Out.Header.Set(apitypes.HeaderForwarded, name)
-			p.Out.Header.Del(access.HeaderIdentity)
-			if f.Callers.Policy != nil && p.In.Header.Get("Authorization") == "" {
-				p.Out.Header.Set(access.HeaderIdentity, f.Callers.Of(p.In.Context()).HeaderText())
-			}
-		},
-		ErrorHandler: failed,
-	})
-}
-
-// stream passes a request to a proxy without buffering, until it ends, its caller loses its rights, or the server shuts down.
-func (f *Forwarder) stream(w http.ResponseWriter, r *http.Request, proxy *httputil.ReverseProxy) {
-	proxy.FlushInterval = -1
-	proxy.ErrorLog = slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug)
-	rewrite := proxy.Rewrite
-	proxy.Rewrite = func(p *httputil.ProxyRequest) {
-		rewrite(p)
-		// This node has checked the origin of the page.
-		for _, h := range []string{apitypes.HeaderOrigin, apitypes.HeaderFetchSite} {
-			p.Out.Header.Del(h)
+// sendTo sends a request to another node, with the rights of its caller.
+func (f *Forwarder) sendTo(w http.ResponseWriter, r *http.Request, name string, unanswered func(error) *httpio.Problem) {
+	f.pass(w, r, hop{transport: f.Transport, unanswered: unanswered, address: func(out *http.Request) {
+		out.URL.Scheme = "http"
+		if f.Secure {
+			out.URL.Scheme = "https"
 		}
-	}
-	// The other node cannot see when the certificate of a watching client is revoked.
-	ctx, cancel := context.WithCancelCause(r.Context())
-	defer cancel(nil)
-	defer f.Callers.FollowRights(ctx, cancel)()
-	if httpio.OpensStream(r) || waits(r) || httpio.AwaitsRun(r) {
-		defer context.AfterFunc(f.Life, func() { cancel(streams.ErrShutdown) })()
-	}
-	var h http.Handler = proxy
-	if httpio.OpensStream(r) {
-		h = f.Watches.Streaming(proxy) // the context does not end a write that the client blocks
-	}
-	h.ServeHTTP(w, r.WithContext(ctx))
+		out.URL.Host = ring.MemberByName(f.Engine.Table(), name).GetApiAddress()
+		out.Host = ""
+		out.Header.Set(apitypes.HeaderForwarded, name)
+		out.Header.Del(access.HeaderIdentity)
+		if f.Callers.Policy != nil && r.Header.Get("Authorization") == "" {
+			out.Header.Set(access.HeaderIdentity, f.Callers.Of(r.Context()).HeaderText())
+		}
+	}})
 }
 
 // notForwarded is the problem of a forwarded request that got no answer; it says whether

@@ -52,10 +52,10 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 	}
 	partition := ring.Partition(id.Kind, id.Key, count)
 	if node := h.logElsewhere(r, partition); node != "" {
-		h.Forwarder.proxy(w, r, node, func(w http.ResponseWriter, _ *http.Request, err error) {
+		h.Forwarder.sendTo(w, r, node, func(err error) *httpio.Problem {
 			p := httpio.Unavailable(fmt.Sprintf("%s, which has the log of partition %d, is unreachable: %v; retry", node, partition, err))
 			p.RetryAfterMillis, p.Partition = 1000, &partition
-			p.Write(w)
+			return p
 		})
 		return
 	}

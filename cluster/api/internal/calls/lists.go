@@ -43,22 +43,13 @@ func listRoute(r *http.Request) string {
 	if usesIndex(query) {
 		return httpio.RouteFind
 	}
-	if states, _ := boolParameter(query, "states"); states {
+	if states, _ := httpio.BoolParameter(query, "states", false); states {
 		return httpio.RouteListStates
 	}
 	return httpio.RouteList
 }
 
 func usesIndex(query url.Values) bool { return query.Has("where") || query.Get("order_by") != "" }
-
-func boolParameter(values url.Values, name string) (bool, *httpio.Problem) {
-	text := values.Get(name)
-	is, err := strconv.ParseBool(cmp.Or(text, "false"))
-	if err != nil {
-		return false, httpio.Invalid("%s=%.20q is neither true nor false", name, text)
-	}
-	return is, nil
-}
 
 // listQuery reads the parameters of a list.
 func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Problem) {
@@ -91,12 +82,12 @@ func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Pr
 	default:
 		return q, httpio.Invalid("order=%.20q is neither asc nor desc; to sort by indexed fields, name them in order_by", order)
 	}
-	q.CountOnly, p = boolParameter(values, "count")
+	q.CountOnly, p = httpio.BoolParameter(values, "count", false)
 	if p == nil {
-		q.States, p = boolParameter(values, "states")
+		q.States, p = httpio.BoolParameter(values, "states", false)
 	}
 	if p == nil {
-		q.WithTotal, p = boolParameter(values, "total")
+		q.WithTotal, p = httpio.BoolParameter(values, "total", false)
 	}
 	return q, p
 }
@@ -174,7 +165,7 @@ func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, li
 // lacks names them.
 func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string, p *httpio.Problem) {
 	query := r.URL.Query()
-	partial, p := boolParameter(query, "partial")
+	partial, p := httpio.BoolParameter(query, "partial", false)
 	if p != nil {
 		return nil, "", p
 	}

@@ -30,10 +30,15 @@ type Outcomes struct {
 	Callers auth.Callers
 	Names   *httpio.Names
 	Parser  Parser
+	// Forwarder takes the requests for kinds of other nodes, as it does for their commands.
+	Forwarder *Forwarder
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/outcome/.
 func (o *Outcomes) Match(r *http.Request, rest string) httpio.Match {
+	if match, ok := o.Forwarder.Match(r, rest); ok {
+		return match
+	}
 	path, p := parsePath(o.Kinds, rest)
 	switch {
 	case p != nil:

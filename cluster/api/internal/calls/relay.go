@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/http/httputil"
 	"net/url"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/cluster/internal/clientcert"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/routes"
@@ -125,7 +125,7 @@ func (rl *Relay) Match(nodeID string) httpio.Match {
 }
 
 func (rl *Relay) serve(w http.ResponseWriter, r *http.Request, nodeID string) {
-	if r.Header.Get("Upgrade") != "" {
+	if r.URL.Path == apitypes.SocketPath || r.URL.Path == wire.LinkPath {
 		httpio.Invalid("links and WebSockets are not relayed; any node serves them").Write(w)
 		return
 	}
@@ -146,32 +146,32 @@ func (rl *Relay) serve(w http.ResponseWriter, r *http.Request, nodeID string) {
 	}
 	defer conn.Close()
 	w.Header().Del(apitypes.HeaderDelivery) // the target sets it
-	rl.Forwarder.stream(w, r, &httputil.ReverseProxy{
-		// Each request has its own tunnel, so the current revocations apply to it, and net/http never repeats it.
-		Transport: &http.Transport{
-			DialContext:       func(context.Context, string, string) (net.Conn, error) { return conn, nil },
-			DisableKeepAlives: true, DisableCompression: true,
+	rl.Forwarder.pass(w, r, hop{
+		// Each request has its own tunnel, so the current revocations apply to it, and net/http never repeats it. The request does
+		// not announce that: after "Connection: close", earlier releases reset a connection whose body they have not read.
+		transport: &http.Transport{
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }, DisableCompression: true,
 		},
-		Rewrite: func(p *httputil.ProxyRequest) { rewrite(p, nodeID) },
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+		address: func(out *http.Request) { addressRelayed(out, nodeID) },
+		unanswered: func(err error) *httpio.Problem {
 			w.Header().Set(apitypes.HeaderDelivery, apitypes.DeliveryUnknown)
 			message := fmt.Sprintf("%s relayed the request to %s and got no answer: %v; it may have run", self, name, err)
-			httpio.ProblemOf(&actors.Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: message}, rl.Forwarder.Names).Write(w)
+			return httpio.ProblemOf(&actors.Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: message}, rl.Forwarder.Names)
 		},
 	})
 }
 
-// rewrite addresses a request to its node, and describes its client.
-func rewrite(p *httputil.ProxyRequest, nodeID string) {
+// addressRelayed addresses the copy of a client's request to its node, and describes the client.
+func addressRelayed(r *http.Request, nodeID string) {
 	prefix := apitypes.NodesPath + nodeID
-	p.Out.URL = &url.URL{
-		Scheme: "http", Host: "tunnel", Path: prefix + p.In.URL.Path, RawPath: prefix + p.In.URL.EscapedPath(), RawQuery: p.In.URL.RawQuery,
+	r.URL = &url.URL{
+		Scheme: "http", Host: "tunnel", Path: prefix + r.URL.Path, RawPath: prefix + r.URL.EscapedPath(), RawQuery: r.URL.RawQuery,
 	}
-	h := p.Out.Header
-	h.Set(headerClientAddress, p.In.RemoteAddr)
+	h := r.Header
+	h.Set(headerClientAddress, r.RemoteAddr)
 	h.Del(headerClientCertificate)
-	if p.In.TLS != nil && len(p.In.TLS.VerifiedChains) > 0 {
-		for _, cert := range p.In.TLS.PeerCertificates {
+	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+		for _, cert := range r.TLS.PeerCertificates {
 			h.Add(headerClientCertificate, base64.StdEncoding.EncodeToString(cert.Raw))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -22,12 +23,13 @@ func waits(r *http.Request) bool {
 	if r.URL.RawQuery == "" { // parsing would cost every call an allocation
 		return false
 	}
-	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") {
-		if name, _, _ := strings.Cut(parameter, "="); name == untilName {
+	for parameter := range strings.FieldsFuncSeq(r.URL.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
+		escaped, _, _ := strings.Cut(parameter, "=")
+		if name, _ := url.QueryUnescape(escaped); name == untilName {
 			return true
 		}
 	}
-	return r.URL.Query().Has(untilName)
+	return false
 }
 
 // serveWait answers a query with the parameter until, once its reply meets that condition.

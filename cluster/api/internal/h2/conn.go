@@ -297,6 +297,9 @@ func (c *conn) sendReset(id uint32, code http2.ErrCode) {
 
 // finish ends a stream whose last frame is queued.
 func (c *conn) finish(st *stream) {
+	if st.err != nil {
+		return
+	}
 	if !st.received {
 		c.sendReset(st.id, http2.ErrCodeNo) // the client can stop sending
 	}

@@ -38,6 +38,8 @@ type response struct {
 	needsType, needsLength bool
 	// trailers are the values of the header Trailer.
 	trailers []string
+	// lingers means that the response is complete, but its stream is still open; see awaitBody.
+	lingers bool
 }
 
 // scratch is the memory that responses reuse.
@@ -56,19 +58,25 @@ func (w *response) serve(h http.Handler, r *http.Request) {
 	w.scratch = s
 	h.ServeHTTP(w, r)
 	if r.ContentLength > 0 && r.ContentLength <= FreeBytes {
-		w.awaitBody()
+		w.awaitBody(bodyGrace)
 	}
 	w.finish()
+	if w.lingers {
+		w.awaitBody(linger)
+		w.conn.mu.Lock()
+		w.conn.finish(w.stream)
+		w.conn.unlock()
+	}
 	w.scratch = nil
 	clear(s.header)
 	s.buffer = s.buffer[:0]
 	scratches.Put(s)
 }
 
-// awaitBody lets the request end before its response, so that the stream needs no reset. RFC 9113, section 8.1, allows that
+// awaitBody lets the request end, so that the stream needs no reset. RFC 9113, section 8.1, allows that
 // reset, but curl 7.88 discards the response if it is still sending. The client may lack credentials, so the wait is short, and
 // ends when memory is needed.
-func (w *response) awaitBody() {
+func (w *response) awaitBody(most time.Duration) {
 	c, st := w.conn, w.stream
 	c.mu.Lock()
 	if st.received || st.err != nil || st.expectsContinue {
@@ -76,7 +84,7 @@ func (w *response) awaitBody() {
 		return
 	}
 	c.discardBody(st)
-	if limit := time.Now().Add(bodyGrace); st.readDeadline.IsZero() || limit.Before(st.readDeadline) {
+	if limit := time.Now().Add(most); st.readDeadline.IsZero() || limit.Before(st.readDeadline) {
 		st.readDeadline = limit
 	}
 	c.unlock()
@@ -253,7 +261,9 @@ func (w *response) send(fields []hpack.HeaderField, data []byte, trailers []hpac
 	if len(trailers) > 0 {
 		c.queue.headers(st.id, trailers, true)
 	}
-	if last {
+	// A client that reads an error stops sending, and ends its request.
+	w.lingers = last && !st.received && w.status >= http.StatusBadRequest
+	if last && !w.lingers {
 		c.finish(st)
 	}
 	return nil

@@ -20,7 +20,7 @@ var ErrBodyEvicted = errors.New(
 // ReadBody reads and decompresses the body of a request.
 func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Problem) {
 	if r.ContentLength > int64(limit) {
-		w.Header().Set("Connection", "close") // the body is not read
+		abandonBody(w, r)
 		return nil, TooLarge(limit)
 	}
 	var body io.Reader = http.MaxBytesReader(w, r.Body, int64(limit))
@@ -30,7 +30,7 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Probl
 	case "gzip", "x-gzip":
 		body, err = gzip.NewReader(body)
 		if err != nil {
-			return nil, unreadable(w, err, limit)
+			return nil, unreadable(w, r, err, limit)
 		}
 	default:
 		w.Header().Set("Accept-Encoding", "gzip")
@@ -41,7 +41,7 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Probl
 	data, err := io.ReadAll(io.LimitReader(body, int64(limit)+1))
 	switch {
 	case err != nil:
-		return nil, unreadable(w, err, limit)
+		return nil, unreadable(w, r, err, limit)
 	case len(data) > limit:
 		return nil, TooLarge(limit)
 	}
@@ -49,18 +49,30 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Probl
 }
 
 // unreadable is the problem of a body that could not be read.
-func unreadable(w http.ResponseWriter, err error, limit int) *Problem {
+func unreadable(w http.ResponseWriter, r *http.Request, err error, limit int) *Problem {
 	switch {
 	case errors.As(err, new(*http.MaxBytesError)):
 		return TooLarge(limit)
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum):
 		return Invalid("the body is not gzip, but its Content-Encoding is: %v", err)
 	}
+	return IncompleteBody(w, r, err)
+}
+
+// IncompleteBody is the problem of a body whose read has failed.
+func IncompleteBody(w http.ResponseWriter, r *http.Request, err error) *Problem {
 	if errors.Is(err, ErrBodyEvicted) {
 		return Overloaded(err.Error())
 	}
-	w.Header().Set("Connection", "close")
+	abandonBody(w, r)
 	return Invalid("the body did not arrive: %v", err)
+}
+
+// abandonBody ends a connection on which the rest of a body precedes the next request. In HTTP/2, only the stream ends.
+func abandonBody(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor == 1 {
+		w.Header().Set("Connection", "close")
+	}
 }
 
 // DecodeJSONText is a body without the byte order mark that some editors put in front. It

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,9 +27,9 @@ func ParseQuery(r *http.Request, names ...string) (url.Values, *Problem) {
 
 // ParseRepeatingQuery is like ParseQuery, but one of the names may be given several times.
 func ParseRepeatingQuery(r *http.Request, repeatable string, names ...string) (url.Values, *Problem) {
-	values, err := url.ParseQuery(r.URL.RawQuery)
-	if err != nil {
-		return nil, Invalid("invalid encoding of the URL parameters: %v", err)
+	values, p := DecodeQuery(r)
+	if p != nil {
+		return nil, p
 	}
 	for name, given := range values {
 		switch {
@@ -43,6 +44,27 @@ func ParseRepeatingQuery(r *http.Request, repeatable string, names ...string) (u
 		}
 	}
 	return values, nil
+}
+
+// DecodeQuery returns all parameters of a URL. Unlike URL.Query, it drops none that is malformed.
+func DecodeQuery(r *http.Request) (url.Values, *Problem) {
+	values, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return nil, Invalid("invalid encoding of the URL parameters: %v", err)
+	}
+	return values, nil
+}
+
+// BoolParameter parses true or false. A parameter without a value is true. It returns otherwise if the parameter is missing.
+func BoolParameter(values url.Values, name string, otherwise bool) (bool, *Problem) {
+	if !values.Has(name) {
+		return otherwise, nil
+	}
+	is, err := strconv.ParseBool(cmp.Or(values.Get(name), "true"))
+	if err != nil {
+		return false, Invalid("%s=%.20q is neither true nor false", name, values.Get(name))
+	}
+	return is, nil
 }
 
 // TimeParameter parses an age such as "10m", or a time. It returns the zero time if the

@@ -24,9 +24,9 @@ func (h *HTTP) serveWorkflows(r *http.Request) (*apitypes.WorkflowsView, *httpio
 	if p != nil {
 		return nil, p
 	}
-	count, err := strconv.ParseBool(cmp.Or(values.Get("count"), "false"))
-	if err != nil {
-		return nil, httpio.Invalid("count=%.20q is neither true nor false", values.Get("count"))
+	count, p := httpio.BoolParameter(values, "count", false)
+	if p != nil {
+		return nil, p
 	}
 	statuses, err := runlist.Statuses(statusesOf(values))
 	if err != nil {

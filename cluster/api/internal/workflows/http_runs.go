@@ -70,9 +70,9 @@ func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request)
 		}
 		numbers[i] = uint32(n)
 	}
-	input, err := strconv.ParseBool(cmp.Or(values.Get("input"), "true"))
-	if err != nil {
-		return httpio.Invalid("input=%.20q is neither true nor false", values.Get("input"))
+	input, p := httpio.BoolParameter(values, "input", true)
+	if p != nil {
+		return p
 	}
 	page := &runpb.TimelineRequest{Offset: numbers[0], Before: numbers[1], Limit: numbers[2], OmitInput: !input}
 	q.call.Payload, _ = proto.Marshal(page) // numbers always encode
