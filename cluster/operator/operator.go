@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Operator makes backups, restores them and recovers partitions, through the nodes' ports
@@ -91,6 +92,8 @@ const (
 	responseBytesMax = 64 << 20
 	// requestTimeout limits one request to a node.
 	requestTimeout = 15 * time.Second
+	// droppedPatience is how long the first reads of a command are retried while a load balancer drops them.
+	droppedPatience = 5 * time.Second
 )
 
 // NodeError is an error that a node returned.
@@ -98,7 +101,12 @@ type NodeError struct {
 	// Address is the host:port of the node.
 	Address string
 	Problem apitypes.Problem
+	// dropped means that a proxy has answered instead.
+	dropped bool
 }
+
+// Is reports whether a proxy has found no node, if the target asks for that.
+func (e *NodeError) Is(target error) bool { return e.dropped && target == nodehttp.ErrDropped }
 
 func (e *NodeError) Error() string {
 	text := e.Problem.Message
@@ -128,7 +136,7 @@ func nodeError(method, path string, err error) error {
 	if problem.Code == "" {
 		problem.Message = fmt.Sprintf("unexpected answer %s to %s %s; is it a node of this version?", e.Status, method, path)
 	}
-	return &NodeError{Address: e.Address, Problem: problem}
+	return &NodeError{Address: e.Address, Problem: problem, dropped: e.Is(nodehttp.ErrDropped)}
 }
 
 // open requests a stream from one node. The caller closes the stream.
@@ -162,6 +170,27 @@ func (o *Operator) call(ctx context.Context, method, address, path string, reque
 		return fmt.Errorf("%s: invalid response to %s: %w", nodehttp.HostPort(address), path, err)
 	}
 	return nil
+}
+
+// retryDropped repeats a read that has no retries of its own.
+func retryDropped[T any](ctx context.Context, read func() (T, error)) (value T, err error) {
+	err = nodehttp.RetryDropped(ctx, droppedPatience, func() (err error) {
+		value, err = read()
+		return err
+	})
+	return value, err
+}
+
+// copiesAt reads a node's ring table and replicas.
+func (o *Operator) copiesAt(ctx context.Context, address string) (*messages.CopyReports, error) {
+	read := func() (*messages.CopyReports, error) {
+		r := &messages.CopyReports{}
+		return r, o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r)
+	}
+	if !slices.Contains(o.Addrs, address) {
+		return read() // a recovery expects members to be down
+	}
+	return retryDropped(ctx, read)
 }
 
 // get reads a JSON document from one node.

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -142,8 +141,7 @@ func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.Cop
 			}
 			asked[address] = true
 			wait.Go(func() {
-				r := &messages.CopyReports{}
-				err := o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r)
+				r, err := o.copiesAt(ctx, address)
 				var members []string
 				if err == nil {
 					members = o.membersOf(ctx, nodehttp.MemberAddress(r.GetNodeId(), address), r.GetTable())

@@ -128,7 +128,7 @@ func (r *restore) check(ctx context.Context) error {
 			"restore an older backup, or pass --partial to start without that data",
 			skipped[0])
 	}
-	t, err := r.o.topology(ctx, 0)
+	t, err := retryDropped(ctx, func() (*topology, error) { return r.o.topology(ctx, 0) })
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,9 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) error {
 	var errs []error
 	for _, address := range r.o.Addrs {
-		view, err := get[apitypes.KindsView](ctx, r.o, address, "/v1/kinds")
+		view, err := retryDropped(ctx, func() (*apitypes.KindsView, error) {
+			return get[apitypes.KindsView](ctx, r.o, address, "/v1/kinds")
+		})
 		if err != nil {
 			errs = append(errs, err)
 			continue

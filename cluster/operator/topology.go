@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -97,8 +96,7 @@ func (o *Operator) table(ctx context.Context) (*messages.Table, error) {
 	var newest *messages.Table
 	var errs []error
 	for _, address := range o.addresses() {
-		r := &messages.CopyReports{}
-		if err := o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r); err != nil {
+		if r, err := o.copiesAt(ctx, address); err != nil {
 			errs = append(errs, err)
 		} else if r.GetTable().GetEpoch() > newest.GetEpoch() {
 			newest = r.GetTable()

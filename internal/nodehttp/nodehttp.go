@@ -149,7 +149,7 @@ func IsLoopback(address string) bool {
 func readBody(address string, body io.Reader, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(body, int64(limit)))
 	if err != nil {
-		return nil, fmt.Errorf("%s: the response ended early: %w", address, err)
+		return nil, cutError{fmt.Errorf("%s: the response ended early: %w", address, err)}
 	}
 	return text, nil
 }

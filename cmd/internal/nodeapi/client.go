@@ -95,11 +95,35 @@ func (c *Client) Request(
 	return header, text, err
 }
 
-// First tries the nodes in order until one responds. An error response counts as a response.
-func (c *Client) First(ctx context.Context, method, path, body string, headers map[string]string) (http.Header, []byte, error) {
+// droppedPatienceMax limits how long a read is retried while a load balancer drops it.
+const droppedPatienceMax = 10 * time.Second
+
+// First tries the nodes in order until one responds. An error response counts as a response. A GET that was dropped is repeated for
+// half of the timeout; see [nodehttp.ErrDropped].
+func (c *Client) First(ctx context.Context, method, path, body string, headers map[string]string) (h http.Header, text []byte, err error) {
 	// Nodes have the same timeout, and their timeout error has the details.
 	ctx, cancel := context.WithTimeout(ctx, c.Remote.Timeout+answerGrace)
 	defer cancel()
+	var patience time.Duration
+	if method == http.MethodGet {
+		patience = min(c.Remote.Timeout/2, droppedPatienceMax)
+	}
+	err = nodehttp.RetryDropped(ctx, patience, func() (err error) {
+		h, text, err = c.tryEach(ctx, method, path, body, headers)
+		return err
+	})
+	if _, answered := errors.AsType[*ProblemError](err); err == nil || answered {
+		return h, text, err
+	}
+	if err := context.Cause(ctx); err != nil {
+		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w",
+			c.Remote.Timeout, c.Remote.addrsText(), err)
+	}
+	return nil, nil, c.Remote.unreached(err)
+}
+
+// tryEach returns the first response, or the errors of all nodes.
+func (c *Client) tryEach(ctx context.Context, method, path, body string, headers map[string]string) (http.Header, []byte, error) {
 	var errs []error
 	for i, addr := range c.Remote.Addrs {
 		began := time.Now()
@@ -110,23 +134,19 @@ func (c *Client) First(ctx context.Context, method, path, body string, headers m
 		}
 		header, text, err := c.Request(attempt, method, addr, path, body, headers)
 		done()
-		var problem *ProblemError
-		if err == nil || errors.As(err, &problem) {
+		problem, answered := errors.AsType[*ProblemError](err)
+		if err == nil || (answered && !(problem.dropped && method == http.MethodGet)) {
 			return header, text, err
-		}
-		if ctx.Err() != nil {
-			break
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = &silentError{nodehttp.HostPort(addr), time.Since(began).Round(100 * time.Millisecond)}
 		}
 		errs = append(errs, err)
+		if ctx.Err() != nil {
+			break
+		}
 	}
-	if err := context.Cause(ctx); err != nil && ctx.Err() != nil {
-		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w",
-			c.Remote.Timeout, c.Remote.addrsText(), err)
-	}
-	return nil, nil, c.Remote.unreached(errors.Join(errs...))
+	return nil, nil, errors.Join(errs...)
 }
 
 // Get returns the view at a path.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -63,5 +64,32 @@ func TestCommandAfterBrokenConnectionMayHaveRun(t *testing.T) {
 			t.Errorf("%+v: exit code %d, %v", test, exit.Code(err), err)
 		}
 		c.Close()
+	}
+}
+
+// A load balancer accepts connections, even if the node that it then chooses is down.
+func TestReadOutlastsABalancerWithoutANode(t *testing.T) {
+	var requests atomic.Int32
+	balancer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch requests.Add(1) {
+		case 1, 2:
+			panic(http.ErrAbortHandler)
+		case 3:
+			w.WriteHeader(http.StatusBadGateway)
+		default:
+			io.WriteString(w, `"here"`)
+		}
+	}))
+	defer balancer.Close()
+	c, err := (&Remote{Timeout: time.Minute, Addrs: []string{balancer.Listener.Addr().String()}}).NewClient()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := Ask[string](t.Context(), c, http.MethodPost, "/v1/pause", nil); err == nil || requests.Load() != 1 {
+		t.Errorf("a POST ended with %v after %d requests, want an error after one", err, requests.Load())
+	}
+	if got, err := Get[string](t.Context(), c, "/v1/status"); err != nil || got != "here" {
+		t.Errorf("got %q, %v", got, err)
 	}
 }

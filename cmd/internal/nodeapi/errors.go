@@ -25,7 +25,12 @@ type ProblemError struct {
 	apitypes.Problem
 	// Status is the HTTP status.
 	Status int
+	// dropped means that a proxy has answered instead.
+	dropped bool
 }
+
+// Is matches [nodehttp.ErrDropped].
+func (e *ProblemError) Is(target error) bool { return e.dropped && target == nodehttp.ErrDropped }
 
 func (e *ProblemError) Error() string {
 	if e.Rejection != nil {
@@ -44,7 +49,7 @@ func (e *ProblemError) CommandExitCode() int {
 
 // problemOf converts an unsuccessful response to an error.
 func problemOf(response *nodehttp.Error) *ProblemError {
-	e := &ProblemError{Problem: response.Problem, Status: response.StatusCode}
+	e := &ProblemError{Problem: response.Problem, Status: response.StatusCode, dropped: response.Is(nodehttp.ErrDropped)}
 	if e.Code == "" {
 		e.Code = apitypes.CodeInternal
 		e.Message = fmt.Sprintf("%s answered %s and is not a ringmaster node", response.Address, response.Status)
@@ -90,7 +95,8 @@ func (r *Remote) unreached(err error) error {
 	}
 	next := "start a cluster with 'ringmaster dev', or choose a node with --addr host:port"
 	if connected(err) {
-		next = "the port does not speak HTTP; use the node's --listen address, not its gossip or peer port"
+		next = "the port does not speak HTTP; use the node's --listen address, not its gossip or peer port.\n" +
+			"If it is a load balancer or a forwarded port, check that a node runs behind it"
 	}
 	if advice := r.certificateAdvice(err); advice != "" {
 		next = advice
