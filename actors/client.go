@@ -166,7 +166,7 @@ type ListQuery struct {
 	// Offset skips this many actors, for numbered pages. It reads their keys or index entries, but not their
 	// states. It cannot be combined with After, which costs nothing.
 	Offset int
-	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
+	// Limit is the maximum number of actors on the page; 0 means [ListLimitMax]. A higher or negative one is invalid.
 	Limit int
 	// Where selects actors by indexed fields, in the order of the index; see [Find] and [Where]. It
 	// cannot be combined with Prefix, First or Last.

@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -92,7 +93,10 @@ func (q ListQuery) Lookup() (*messages.FindActors, error) {
 	case q.Prefix != "" || q.First != "" || q.Last != "":
 		return nil, invalidf("a list by an index cannot select keys by a prefix, a first or a last key; compare a field in the filter")
 	}
-	after, err := index.ParseCursor(q.After)
+	after, bound, err := index.ParseBoundedCursor(q.After)
+	if bound != nil && q.CountOnly {
+		return nil, invalidf("a count cannot start at this cursor; leave out after")
+	}
 	if err == nil && (q.Where != "" || q.OrderBy == "") {
 		err = index.CheckFilter(q.Where)
 	}
@@ -132,6 +136,8 @@ func (q ListQuery) checkOptions() error {
 	switch {
 	case q.CountOnly && q.States:
 		return invalidf("a count has no states; request either the count or the states")
+	case q.Limit < 0 || q.Limit > ListLimitMax:
+		return invalidf("the limit is %d; a page has at most %d actors, so continue with the next page for more", q.Limit, ListLimitMax)
 	case q.Offset < 0:
 		return invalidf("the offset %d is negative", q.Offset)
 	case q.Offset > 0 && q.CountOnly:
@@ -147,13 +153,7 @@ func (q ListQuery) checkOptions() error {
 	return nil
 }
 
-func (q ListQuery) pageSize() uint32 {
-	const pageMax = 1000
-	if q.Limit <= 0 || q.Limit > pageMax {
-		return pageMax
-	}
-	return uint32(q.Limit)
-}
+func (q ListQuery) pageSize() uint32 { return uint32(cmp.Or(q.Limit, ListLimitMax)) }
 
 // Find iterates over the actors of a kind that match a filter, in the order of the [Index] that serves
 // the filter. Find activates no actor. A filter compares fields with =, !=, <, <=, >, >=, "in" or
@@ -168,7 +168,7 @@ func (q ListQuery) pageSize() uint32 {
 // an actor whose list is empty has no entry in that index.
 //
 // A value in a filter has up to 512 bytes. Longer values in states are found by prefix or range, and ordered by their first
-// 513 bytes. A filter selects up to 1,000 ranges of the index: "country in (NZ, AU)" selects two, and adding "and age != 18"
+// 32 KiB. A filter selects up to 1,000 ranges of the index: "country in (NZ, AU)" selects two, and adding "and age != 18"
 // splits each, which makes four.
 //
 // An actor whose indexed values change during the iteration may be missing or appear twice. An

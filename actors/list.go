@@ -10,6 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
+// ListLimitMax limits the actors on one page of a list.
+const ListLimitMax = 1000
+
 // PageBytesMax limits the states on one page of a list: 2 MiB. The page ends before the actor that
 // would exceed the limit, unless that actor is the first on the page.
 const PageBytesMax = 2 << 20

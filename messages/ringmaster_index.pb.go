@@ -353,7 +353,9 @@ type FindActors struct {
 	Merge *MergePartitions `protobuf:"bytes,7,opt,name=merge,proto3" json:"merge,omitempty"`
 	// The fields by which the index must sort the matches, separated by commas. With it, where may be empty. See
 	// FoundActors.ordered.
-	OrderBy       string `protobuf:"bytes,8,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
+	OrderBy string `protobuf:"bytes,8,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
+	// Asks for FoundActor.long_position.
+	LongPositions bool `protobuf:"varint,9,opt,name=long_positions,json=longPositions,proto3" json:"long_positions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -442,6 +444,13 @@ func (x *FindActors) GetOrderBy() string {
 		return x.OrderBy
 	}
 	return ""
+}
+
+func (x *FindActors) GetLongPositions() bool {
+	if x != nil {
+		return x.LongPositions
+	}
+	return false
 }
 
 // MergePartitions asks for one answer for consecutive partitions, as far as they share the log and the budget of a
@@ -813,7 +822,7 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x03(\x05R\x04path\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\x05R\x04type\x12!\n" +
 	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\x12\x1a\n" +
-	"\brepeated\x18\x04 \x01(\bR\brepeated\"\xde\x01\n" +
+	"\brepeated\x18\x04 \x01(\bR\brepeated\"\x85\x02\n" +
 	"\n" +
 	"FindActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
@@ -823,7 +832,8 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"\x05count\x18\x05 \x01(\bR\x05count\x12\x16\n" +
 	"\x06others\x18\x06 \x01(\rR\x06others\x121\n" +
 	"\x05merge\x18\a \x01(\v2\x1b.ringmaster.MergePartitionsR\x05merge\x12\x19\n" +
-	"\border_by\x18\b \x01(\tR\aorderBy\"?\n" +
+	"\border_by\x18\b \x01(\tR\aorderBy\x12%\n" +
+	"\x0elong_positions\x18\t \x01(\bR\rlongPositions\"?\n" +
 	"\x0fMergePartitions\x12\x16\n" +
 	"\x06others\x18\x01 \x01(\rR\x06others\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"G\n" +

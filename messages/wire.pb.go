@@ -1673,9 +1673,14 @@ func (x *FoundActors) GetPositions() [][]byte {
 
 // FoundActor is an actor with its position in an index.
 type FoundActor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Position      []byte                 `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	Actor         *ListedActor           `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Position []byte                 `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	Actor    *ListedActor           `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	// If the position has only the start of a long text, the number of its bytes up to the end of that start. Nodes before
+	// 0.8.0 omit it.
+	TieBytes uint32 `protobuf:"varint,3,opt,name=tie_bytes,json=tieBytes,proto3" json:"tie_bytes,omitempty"`
+	// Sorts the actors whose positions agree in tie_bytes. It is set only for FindActors.long_positions.
+	LongPosition  []byte `protobuf:"bytes,4,opt,name=long_position,json=longPosition,proto3" json:"long_position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1720,6 +1725,20 @@ func (x *FoundActor) GetPosition() []byte {
 func (x *FoundActor) GetActor() *ListedActor {
 	if x != nil {
 		return x.Actor
+	}
+	return nil
+}
+
+func (x *FoundActor) GetTieBytes() uint32 {
+	if x != nil {
+		return x.TieBytes
+	}
+	return 0
+}
+
+func (x *FoundActor) GetLongPosition() []byte {
+	if x != nil {
+		return x.LongPosition
 	}
 	return nil
 }
@@ -6400,11 +6419,13 @@ const file_wire_proto_rawDesc = "" +
 	"\x06others\x18\x05 \x03(\v2\x17.ringmaster.FoundActorsR\x06others\x124\n" +
 	"\x06merged\x18\x06 \x01(\v2\x1c.ringmaster.MergedPartitionsR\x06merged\x12\x18\n" +
 	"\aordered\x18\a \x01(\bR\aordered\x12\x1c\n" +
-	"\tpositions\x18\b \x03(\fR\tpositions\"W\n" +
+	"\tpositions\x18\b \x03(\fR\tpositions\"\x99\x01\n" +
 	"\n" +
 	"FoundActor\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
-	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"\x7f\n" +
+	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\x12\x1b\n" +
+	"\ttie_bytes\x18\x03 \x01(\rR\btieBytes\x12#\n" +
+	"\rlong_position\x18\x04 \x01(\fR\flongPosition\"\x7f\n" +
 	"\tReadActor\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x19\n" +

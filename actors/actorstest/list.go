@@ -51,7 +51,7 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 		if i == limit || (q.States && i > 0 && stateBytes > actors.PageBytesMax) {
 			page.Next = positions[i-1]
 			if matching != nil {
-				page.Next = index.Cursor([]byte(page.Next))
+				page.Next = cursorBetween(matching.Index, positions[i-1], position)
 			}
 			break
 		}
@@ -70,6 +70,14 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	return page, nil
 }
 
+// cursorBetween returns the cursor between two long positions.
+func cursorBetween(x *index.Index, last, next string) string {
+	if len(last) <= index.TextBytesMax {
+		return index.Cursor([]byte(last))
+	}
+	return index.BoundedCursor(index.Prefix(x.ID), index.BoundBetween([]byte(last), []byte(next)))
+}
+
 // selectActors returns the actors of a list from its cursor on, by position. find and matching are nil unless the list uses an index.
 func (w *World) selectActors(
 	q actors.ListQuery, find *messages.FindActors,
@@ -79,6 +87,8 @@ func (w *World) selectActors(
 		if err != nil {
 			return nil, nil, err
 		}
+	} else if err := index.CheckNotCursor(w.behaviors[q.Kind].Indexes(), q.After); err != nil {
+		return nil, nil, &actors.Error{Code: actors.CodeInvalid, Message: err.Error()}
 	}
 	found = map[string]*actorRecord{}
 	for id, s := range w.subjects {
@@ -102,7 +112,7 @@ func (w *World) countAllPages(q actors.ListQuery, matching *index.Selection) (ui
 	return uint64(len(all)), err
 }
 
-// listPosition returns the actor's position in a list; empty if the list omits the actor. matching is nil
+// listPosition returns the actor's key or long position in a list; empty if the list omits the actor. matching is nil
 // for a query that uses no index.
 func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection) string {
 	key := a.id.Key
@@ -121,7 +131,10 @@ func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection
 	for entry := range index.Entries(matching.Index.ID, matching.Index.Fields, key, a.stored.State) {
 		for _, b := range matching.Branches {
 			if slices.ContainsFunc(b.Ranges, func(r index.Range) bool { return r.Contains(entry) }) {
-				return string(b.Position(entry))
+				long, _ := matching.Index.LongPosition(b.Position(entry), a.stored.State)
+				if _, bound, _ := index.ParseBoundedCursor(q.After); bound.Precedes(long, q.Descending) {
+					return string(long)
+				}
 			}
 		}
 	}

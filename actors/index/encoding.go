@@ -91,6 +91,10 @@ func wireNumber(value []byte, wire protowire.Type) uint64 {
 
 // appendField appends the value that a field has in an encoded state.
 func appendField(b []byte, f *messages.IndexField, state []byte) []byte {
+	return appendFieldUpTo(b, f, state, TextBytesMax+1)
+}
+
+func appendFieldUpTo(b []byte, f *messages.IndexField, state []byte, textBytes int) []byte {
 	value, hasValue := locate(f, state)
 	if !hasValue {
 		return append(b, absent)
@@ -98,7 +102,7 @@ func appendField(b []byte, f *messages.IndexField, state []byte) []byte {
 	kind := protoreflect.Kind(f.GetType())
 	switch n := wireNumber(value, wireType(kind)); kind {
 	case protoreflect.StringKind, protoreflect.BytesKind:
-		return appendText(b, value[:min(len(value), TextBytesMax+1)])
+		return appendText(b, value[:min(len(value), textBytes)])
 	case protoreflect.MessageKind:
 		seconds, _ := wireField(value, 1, protowire.VarintType)
 		nanos, _ := wireField(value, 2, protowire.VarintType)

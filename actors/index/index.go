@@ -8,7 +8,6 @@ package index
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -148,15 +147,3 @@ func Unchanged(fields []*messages.IndexField, before, after []byte) bool {
 
 // Key returns the actor's key in an entry. Keys have no zero bytes.
 func Key(entry []byte) string { return string(entry[bytes.LastIndexByte(entry, 0)+1:]) }
-
-// Cursor returns the text with which a client continues after an entry.
-func Cursor(entry []byte) string { return base64.RawURLEncoding.EncodeToString(entry) }
-
-// ParseCursor reverses Cursor. The empty text is the start.
-func ParseCursor(text string) ([]byte, error) {
-	entry, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || (text != "" && len(entry) <= IDBytes) {
-		return nil, fmt.Errorf("%.40q is not a cursor; with a filter, continue after the value of next in the previous page", text)
-	}
-	return entry, nil
-}

@@ -107,7 +107,7 @@ func TestCursorDoesNotOverrideTheOrder(t *testing.T) {
 	indexes := orderedIndexes()
 	after := Entry(indexes[1].ID, indexes[1].Fields, "key", stateOf(`{"string": "a"}`))
 	_, err := Select(stateType, indexes, &messages.FindActors{Where: "string = a", OrderBy: "seen_at", After: after}, false)
-	if !errors.Is(err, errForeignCursor) {
-		t.Errorf("got %v, want %v", err, errForeignCursor)
+	if !errors.Is(err, ErrForeignCursor) {
+		t.Errorf("got %v, want %v", err, ErrForeignCursor)
 	}
 }

@@ -19,7 +19,8 @@ const RangesMax = 1000
 // merged follows the ID of the index in a position that is not an entry.
 const merged = present + 1
 
-var errForeignCursor = errors.New("the cursor belongs to another filter or index; start again with the first page")
+// ErrForeignCursor is the error of a cursor that another lookup has returned.
+var ErrForeignCursor = errors.New("the cursor belongs to another filter or index; start again with the first page")
 
 // Selection is the entries of an index that match a filter. A lookup returns them in the order of
 // their positions: by the fields that the filter does not fix with = or "in", then by key. An order can make fixed fields count too.
@@ -135,7 +136,7 @@ func (b *Branch) start(after []byte, descending bool) error {
 	if len(after) > IDBytes {
 		rest, tagged := bytes.CutPrefix(after, b.tag)
 		if !tagged || (b.tag == nil && !slices.ContainsFunc(b.Ranges, func(r Range) bool { return r.Contains(after) })) {
-			return errForeignCursor
+			return ErrForeignCursor
 		}
 		last := slices.Concat(b.fixed, rest)
 		for i := range b.Ranges {

@@ -31,7 +31,8 @@ func TestBooleanParameterWithoutValueIsTrue(t *testing.T) {
 	n.do(http.MethodPost, "/v1/actors/counter/ann/Add", `{"delta":1}`)
 	const list = "/v1/actors/counter?"
 	for _, path := range []string{list + "total", list + "count", list + "states", list + "order_by=value&partial", "/readyz?verbose"} {
-		on, off := n.do(http.MethodGet, path+"=true", ""), n.do(http.MethodGet, path+"=false", "")
+		on := n.do(http.MethodGet, path+"=true", "")
+		off := n.do(http.MethodGet, path+"=false", "")
 		if bare := n.do(http.MethodGet, path, ""); bare.body != on.body || bare.body == off.body {
 			t.Errorf("%s: got %s; with true %s; with false %s", path, bare.body, on.body, off.body)
 		}

@@ -45,7 +45,8 @@ func startEntry(target *node, forward *http.Transport, change ...func(*api.Confi
 	route.NodeId = "02ENTRY"
 	e.route.Store(route)
 	forward.DialContext = tunnelTo(target.addr).dial
-	return start(target.t, append(change, func(c *api.Config) { c.Engine, c.Forward, c.Tunnels = e, forward, tunnelTo(target.addr) })...)
+	tunnels := tunnelTo(target.addr)
+	return start(target.t, append(change, func(c *api.Config) { c.Engine, c.Forward, c.Tunnels = e, forward, tunnels })...)
 }
 
 // waysTo returns the base URLs of all indirect ways to a node.

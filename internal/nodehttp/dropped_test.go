@@ -34,7 +34,8 @@ func TestOnlyDroppedRequestsAreRetried(t *testing.T) {
 		"node's answer":     {status: 503, body: strings.NewReader(`{"code":"unavailable","message":"no master"}`)},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			requests, began := 0, time.Now()
+			requests := 0
+			began := time.Now()
 			c := Client{BytesMax: 100, Do: func(*http.Request) (*http.Response, error) {
 				requests++
 				return &http.Response{StatusCode: test.status, Body: io.NopCloser(test.body)}, test.err

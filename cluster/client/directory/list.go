@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 const (
 	// ListLimitMax is the largest page of a list.
-	ListLimitMax = 1000
+	ListLimitMax = actors.ListLimitMax
 	// parallelMax limits how many partitions one request queries at a time.
 	parallelMax = 64
 )
@@ -55,11 +56,10 @@ func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, 
 	}
 	question := pageQuestion{r, page, fresh, timeout, began.Add(timeout)}
 	p := newPaging(question, partitions)
-	skipped, err := p.skip(ctx, q.Offset)
-	if err != nil {
-		return nil, err
+	if q.UsesIndex() {
+		_, p.bound, _ = index.ParseBoundedCursor(q.After) // Question has checked it
 	}
-	list, err := p.read(ctx)
+	list, skipped, err := p.readAt(ctx, q.Offset)
 	if err == nil && skipped < q.Offset {
 		list.Actors, list.Next = nil, "" // the list has ended before the page, so these actors were added or moved since
 	}

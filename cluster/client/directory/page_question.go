@@ -112,7 +112,7 @@ func (q *pageQuestion) message(want portion) *messages.Question {
 	if ask := q.page.GetFind(); ask != nil {
 		find := &messages.FindActors{
 			Kind: ask.GetKind(), Where: ask.GetWhere(), OrderBy: ask.GetOrderBy(), Count: ask.GetCount(),
-			After: want.after, Limit: uint32(want.each), Others: merge.GetOthers(), Merge: merge,
+			After: want.after, Limit: uint32(want.each), Others: merge.GetOthers(), Merge: merge, LongPositions: ask.GetLongPositions(),
 		}
 		page.Selection = &messages.ReadPage_Find{Find: find}
 		question.Question = &messages.Question_Find{Find: find}

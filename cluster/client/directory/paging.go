@@ -21,6 +21,8 @@ type paging struct {
 	span span
 	// after is the position that precedes the page.
 	after []byte
+	// bound is set if the page starts among tied actors, which all follow after.
+	bound index.Bound
 	limit int
 	// indexID names the index that has answered the page. lag is the largest lag of all answers.
 	indexID uint64
@@ -85,7 +87,32 @@ func (p *paging) skip(ctx context.Context, offset int) (skipped int, err error) 
 // plannedMargin is the number of spare states from one group that cost about as much as a further question to it.
 const plannedMargin = 6
 
-func (p *paging) read(ctx context.Context) (*Listing, error) {
+// readAt returns the page that follows an offset, and how many actors it has skipped.
+func (p *paging) readAt(ctx context.Context, offset int) (list *Listing, skipped int, err error) {
+	if p.bound != nil {
+		return p.readSorted(ctx, offset)
+	}
+	start := p.after
+	skipped, err = p.skip(ctx, offset)
+	if err != nil {
+		return nil, 0, err
+	}
+	list, page, err := p.read(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	if tied, err := p.hasTies(ctx, page, list.Next != ""); err != nil || !tied {
+		return list, skipped, err
+	}
+	p.after = start
+	if len(start) == 0 {
+		p.after = index.Prefix(p.indexID)
+	}
+	return p.readSorted(ctx, offset)
+}
+
+// read returns a page in the order of positions, and its actors with their positions.
+func (p *paging) read(ctx context.Context) (*Listing, []*messages.FoundActor, error) {
 	g := p.gathering(p.question.page, p.limit)
 	// The first round of a long page may return only positions. They show how many states to request from each group.
 	if p.question.page.GetStates() && g.margin() > plannedMargin {
@@ -99,10 +126,11 @@ func (p *paging) read(ctx context.Context) (*Listing, error) {
 		found, err = p.collect(ctx, g)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p.indexID = g.parts[0].found.GetIndex().GetId()
-	return g.listing(found), nil
+	list := g.listing(found)
+	return list, found[:len(list.Actors)], nil
 }
 
 // countAll counts the actors of all pages, after the page was read. It uses the page's index.

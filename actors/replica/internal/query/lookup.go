@@ -81,7 +81,9 @@ func (r *Reader) findIn(span []*apply.Partition, s *search) (found *messages.Fou
 			return nil, 0, err
 		}
 		for i, a := range listed {
-			found.Actors = append(found.Actors, &messages.FoundActor{Position: all.hits[i].position, Actor: a})
+			h := &all.hits[i]
+			found.Actors = append(found.Actors,
+				&messages.FoundActor{Position: h.position, Actor: a, TieBytes: uint32(h.tieBytes), LongPosition: h.longPosition})
 		}
 	}
 	found.Count, found.Next = all.count, all.next

@@ -17,6 +17,9 @@ type hit struct {
 	size     int
 	// listed is set if the scan has read the actor's row.
 	listed *messages.ListedActor
+	// These are as in FoundActor. They are set once the actor's state is read.
+	tieBytes     int
+	longPosition []byte
 }
 
 // portion is the first hits of one or several partitions, or their count.

@@ -3,6 +3,7 @@ package query
 import (
 	"strings"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -18,6 +19,11 @@ func (r *Reader) listPage(pt *apply.Partition, s *search) (*messages.ActorList, 
 	s.kind = ask.GetKind()
 	s.counts = ask.GetCount()
 	s.behavior = r.env.Cfg.Behaviors[s.kind]
+	if s.behavior != nil && ask.GetAfter() != "" {
+		if err := index.CheckNotCursor(s.behavior.Indexes(), ask.GetAfter()); err != nil {
+			return nil, &actors.Error{Code: actors.CodeInvalid, Message: err.Error()}
+		}
+	}
 	s.branches = []index.Branch{{Ranges: []index.Range{keyRange(ask, s.descending)}}}
 	s.setLimit(ask.GetLimit(), ask.GetMerge())
 	all, covered, err := r.listKeys(following(r.state, pt, ask.GetMerge().GetOthers()), s)

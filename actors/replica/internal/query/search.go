@@ -98,7 +98,8 @@ func (s *search) positions(all *portion) [][]byte {
 func (s *search) actors(all *portion, covered int) ([]*messages.ListedActor, error) {
 	list := make([]*messages.ListedActor, 0, len(all.hits))
 	room := s.stateRoom(covered)
-	for i, h := range all.hits {
+	for i := range all.hits {
+		h := &all.hits[i]
 		if i > 0 && (s.left.states.Spent() || s.left.bytes < 0) {
 			all.next = all.hits[i-1].position
 			break
@@ -108,7 +109,7 @@ func (s *search) actors(all *portion, covered int) ([]*messages.ListedActor, err
 			return nil, err
 		}
 		room -= uint64(len(a.GetState()))
-		s.left.bytes -= 2*h.size + len(a.GetState())
+		s.left.bytes -= 2*h.size + len(h.longPosition) + len(a.GetState())
 		list = append(list, a)
 	}
 	return list, nil
@@ -122,7 +123,7 @@ func (s *search) stateRoom(covered int) uint64 {
 
 // actor describes a hit, with its state if that is wanted and fits into room. No Upgrade function runs: the state must be the one
 // that the index has seen, and user code could block the loop.
-func (s *search) actor(h hit, room uint64) (*messages.ListedActor, error) {
+func (s *search) actor(h *hit, room uint64) (*messages.ListedActor, error) {
 	if h.listed != nil && (!s.page.GetStates() || h.listed.GetStateBytes() > room) {
 		return h.listed, nil
 	}
@@ -140,6 +141,10 @@ func (s *search) actor(h hit, room uint64) (*messages.ListedActor, error) {
 	}
 	if s.index != nil {
 		a.Values = s.index.Values(row.GetState())
+		h.longPosition, h.tieBytes = s.index.LongPosition(h.position, row.GetState())
+		if h.tieBytes == 0 || !s.page.GetFind().GetLongPositions() {
+			h.longPosition = nil
+		}
 	}
 	if s.page.GetStates() && a.GetStateBytes() <= room {
 		a.State = row.GetState()

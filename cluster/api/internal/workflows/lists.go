@@ -60,7 +60,7 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 	}
 	page := &runpb.ListRunsResponse{}
 	var entries []runlist.Entry
-	q.PageSize = limit + 2 // also the run at the cursor, and one that shows that there are more
+	q.PageSize = min(limit+2, directory.ListLimitMax) // also the run at the cursor, and one that shows that there are more
 	for e, err := range q.Entries(ctx, lookup) {
 		if err != nil {
 			return nil, err
