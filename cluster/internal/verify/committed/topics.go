@@ -3,6 +3,7 @@ package committed
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -36,6 +37,8 @@ type subscriber struct {
 	handled uint64
 	// restored is set until it has passed the messages of its backup.
 	restored bool
+	// reservedIn is the key of its row while it is only reserved.
+	reservedIn string
 	// paused is the send of the failing message from which it backs off, or nil.
 	paused *Work
 }
@@ -55,7 +58,7 @@ func (l *Log) topicTurn(r *Turn) {
 	if d := t.GetCause().GetDelivery(); d != nil {
 		from = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
 	}
-	request, reservation := &messages.Relation{}, &messages.TopicSubscriber{}
+	request := &messages.Relation{}
 	switch {
 	case t.GetRejection() != nil:
 	case r.restored || r.ranBeforeBackup():
@@ -63,11 +66,9 @@ func (l *Log) topicTurn(r *Turn) {
 	case r.Method == protocol.TopicPublish && len(l.topics[name]) > 0:
 		l.published(r)
 	case r.Method == protocol.TopicSubscribe && proto.Unmarshal(r.payload, request) == nil:
-		l.subscribed(name, subscription{from, uint64(request.GetId())}, false)
-	case r.Method == protocol.TopicReserve && proto.Unmarshal(r.payload, reservation) == nil:
-		l.subscribed(name, subscriptionOf(reservation), false)
-	case r.Method == protocol.TopicRelease && changesActor(t) && proto.Unmarshal(r.payload, reservation) == nil:
-		delete(l.topics[name], subscriptionOf(reservation))
+		l.subscribed(name, subscription{from, uint64(request.GetId())}, false).reservedIn = ""
+	case r.Method == protocol.TopicReserve || r.Method == protocol.TopicRelease:
+		l.reservationsChanged(r)
 	case r.Method == protocol.TopicUnsubscribe && proto.Unmarshal(r.payload, request) == nil:
 		delete(l.topics[name], subscription{from, uint64(request.GetId())})
 	}
@@ -85,13 +86,36 @@ func (l *Log) subscribersRestored(r *Turn) {
 	}
 }
 
-func (l *Log) subscribed(name string, s subscription, restored bool) {
+// reservationsChanged reads the reserved subscribers from a turn's writes, because the log lacks the request of a master's call.
+func (l *Log) reservationsChanged(r *Turn) {
+	name := r.Actor.Key
+	for _, w := range r.Message.GetBuckets() {
+		block, key := &messages.TopicBlock{}, string(w.GetKey())
+		if w.GetBucket() != protocol.SubscribersBucket || proto.Unmarshal(w.GetValue(), block) != nil {
+			continue
+		}
+		kept := map[subscription]bool{}
+		for _, s := range block.GetSubscribers() {
+			kept[subscriptionOf(s)] = true
+			if s.GetReserved() && l.topics[name][subscriptionOf(s)] == nil {
+				l.subscribed(name, subscriptionOf(s), false).reservedIn = key
+			}
+		}
+		maps.DeleteFunc(l.topics[name], func(id subscription, s *subscriber) bool { return s.reservedIn == key && !kept[id] })
+	}
+	if r.Message.GetState().GetDeleted() {
+		maps.DeleteFunc(l.topics[name], func(_ subscription, s *subscriber) bool { return s.reservedIn != "" })
+	}
+}
+
+func (l *Log) subscribed(name string, s subscription, restored bool) *subscriber {
 	if l.topics[name] == nil {
 		l.topics[name] = map[subscription]*subscriber{}
 	}
 	if l.topics[name][s] == nil {
 		l.topics[name][s] = &subscriber{restored: restored}
 	}
+	return l.topics[name][s]
 }
 
 func (l *Log) published(r *Turn) {
