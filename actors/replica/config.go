@@ -24,6 +24,7 @@ const (
 	EventReply    = shared.EventReply
 	EventMaster   = shared.EventMaster
 	EventSlave    = shared.EventSlave
+	EventTransfer = shared.EventTransfer
 	EventPanic    = shared.EventPanic
 	EventOverstay = shared.EventOverstay
 	EventFlush    = shared.EventFlush

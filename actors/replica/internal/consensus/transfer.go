@@ -121,6 +121,7 @@ func (tr *transfers) advance() {
 	}
 	t.handedToRaft = true
 	if !tr.env.Fails("replica.failTransfer") {
+		tr.env.Observe(shared.EventTransfer, 0, "", "")
 		tr.raft.TransferLeader(t.to)
 	}
 	tr.raft.advance()

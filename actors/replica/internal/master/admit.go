@@ -93,7 +93,9 @@ func (m *Master) admitTurn(t *turn) {
 	c := req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 	if m.env.Observed() {
-		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
+		m.env.ObserveRequest(req, shared.Event{
+			Name: shared.EventRequest, Partition: m.env.PartitionOf(req), Actor: id.String(), Detail: c.GetMethod(),
+		})
 	}
 	// These four cases run no handler. They come first, because they must work even if the program lacks the method.
 	if d := t.Delivery; d.GetGiveUp() != "" {

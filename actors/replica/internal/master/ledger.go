@@ -191,7 +191,9 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 		reply.MasterNode = l.env.Cfg.NodeID
 	}
 	if l.env.Observed() {
-		l.env.ObserveAt(reply.GetPartition(), shared.EventReply, reply.GetIndex(), "", reply.GetCode().String())
+		l.env.ObserveRequest(req, shared.Event{
+			Name: shared.EventReply, Partition: reply.GetPartition(), Index: reply.GetIndex(), Detail: reply.GetCode().String(),
+		})
 	}
 	shared.EndTrace(req, reply)
 	req.Answer(reply)

@@ -447,7 +447,7 @@ func (rn *runner) startOrIdle(a *activation) {
 // for the commit of the state that they saw.
 func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	if rn.env.Observed() {
-		rn.env.ObserveAt(a.pt.Number, shared.EventTurn, 0, a.ID.String(), t.Name())
+		rn.env.ObserveRequest(t.req, shared.Event{Name: shared.EventTurn, Partition: a.pt.Number, Actor: a.ID.String(), Detail: t.Name()})
 	}
 	if t.req.Span != nil {
 		t.req.Span.Phase(waitAfter(t, done))

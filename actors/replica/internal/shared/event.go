@@ -1,5 +1,10 @@
 package shared
 
+import (
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
 // Event is one observed step.
 type Event struct {
 	// Name is one of the Event constants.
@@ -10,6 +15,8 @@ type Event struct {
 	// Actor is kind/key where the step concerns one actor.
 	Actor  string
 	Detail string
+	// Request is set where the step concerns a call that has an ID. It must not be changed.
+	Request *messages.RequestID
 }
 
 // The names of events. Package replica explains them.
@@ -23,6 +30,7 @@ const (
 	EventReply         = "reply"
 	EventMaster        = "became master"
 	EventSlave         = "became slave"
+	EventTransfer      = "mastership offered"
 	EventPanic         = "handler panicked"
 	EventOverstay      = "handler overstayed"
 	EventFlush         = "rows written"
@@ -47,6 +55,14 @@ func (e *Env) Observe(name string, index uint64, actor, detail string) {
 func (e *Env) ObserveAt(partition uint64, name string, index uint64, actor, detail string) {
 	if o := e.Cfg.Observe; o != nil {
 		o(Event{Name: name, Partition: partition, Term: e.Term, Index: index, Actor: actor, Detail: detail})
+	}
+}
+
+// ObserveRequest reports a step of one request.
+func (e *Env) ObserveRequest(req *call.Request, step Event) {
+	if o := e.Cfg.Observe; o != nil {
+		step.Term, step.Request = e.Term, req.Call.GetRequest()
+		o(step)
 	}
 }
 

@@ -72,6 +72,8 @@ type Launcher struct {
 	Archive *messages.ArchiveProgress
 	// OnReplica, if set, receives the events of all replicas.
 	OnReplica func(node int, e replica.Event)
+	// OnCoordinator, if set, receives the events of all coordinators.
+	OnCoordinator func(node int, e coordinator.Event)
 
 	fleet     *machine.Fleet
 	committed *committed.Log
@@ -243,6 +245,9 @@ func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.
 		Coordinator: func(e coordinator.Event) {
 			if alive() {
 				s.fleet.Journal.Probes[fmt.Sprintf("coordinator: %v", e.Kind)]++
+				if s.OnCoordinator != nil {
+					s.OnCoordinator(h.Index, e)
+				}
 			}
 		},
 		RingOwner: func(e ringowner.Event) {
@@ -306,5 +311,5 @@ func (s *Launcher) replicaEvent(h *machine.Host, e replica.Event) {
 var routineEvents = map[string]bool{
 	"request": true, "turn": true, "propose": true, "append": true, "durable": true, "commit": true, "reply": true,
 	"became master": true, "became slave": true, "handler panicked": true, "handler overstayed": true, "rows written": true,
-	"send delivered": true, "request fenced": true,
+	"send delivered": true, "request fenced": true, "mastership offered": true,
 }
