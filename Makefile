@@ -50,7 +50,7 @@ generate: ## generate Go code from the proto files, and the examples' types for 
 	$(call generate,.)
 	$(GO_TEST) ./internal/clienttypes -run '^TestExamplesAreUpToDate$$' -update
 
-reference: ## generate the pages in docs/reference, llms.txt, and the AGENTS.md of new projects
+reference: ## generate the pages in docs/reference, llms.txt, the AGENTS.md of new projects, and the replay in docs/labs
 	$(GO_TEST) ./internal/dev/doctest -run '^TestReference' -update
 
 SEEDS ?= 200
@@ -168,9 +168,9 @@ dashboardtest: $(DASHBOARD) ## test the dashboard in Chromium, with generated da
 	cd cluster/dashboard/web && npm test
 
 LINKS ?= 1
-playground: docs ## use the playground in Chromium, and compare the traces of LINKS=1 random links with the program's
+playground: docs ## use the playground in Chromium; compare the traces of LINKS=1 random links there and in Firefox with the program's
 	go build -o bin/ringmaster-playground ./cmd/ringmaster
-	cd cluster/dashboard/web && LINKS=$(LINKS) node --test test/play/play.test.mjs
+	cd cluster/dashboard/web && LINKS=$(LINKS) node --test --test-concurrency=1 test/play/*.test.mjs
 
 clients: $(CLIENTS) $(SHOP) ## run the conformance suite, and call nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO_TEST) ./clients -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/simview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -346,6 +347,9 @@ func (c *Client) hint(reply *messages.Reply) {
 
 // choose selects the node for an attempt, usually the presumed master.
 func (c *Client) choose(partition uint64) int {
+	if f := &c.env.follower; f.client == c {
+		return f.route()
+	}
 	if c.home >= 0 && c.env.fleet.Hosts[c.home].Running() && c.rng.IntN(20) > 0 {
 		return c.home
 	}
@@ -367,6 +371,7 @@ func (c *Client) send(node int) {
 		env.journal.Violate("message of a client", "%v", err)
 		return
 	}
+	c.reportStep(simview.Sent, node)
 	if !h.Running() {
 		// The connection is refused.
 		delete(c.masters, ring.Partition(c.request.GetKind(), c.request.GetKey(), uint32(env.cfg.Partitions)))
@@ -386,9 +391,6 @@ func (c *Client) send(node int) {
 			if err := proto.Unmarshal(b, call); err != nil {
 				env.journal.Violate("message of a client", "%v", err)
 				return
-			}
-			if env.onCall != nil {
-				env.onCall(node, call)
 			}
 			answered := false
 			h.Program.Submit(call, func(reply *messages.Reply) {
@@ -427,6 +429,9 @@ func (c *Client) answer(id uint64, reply *messages.Reply) {
 				if err := proto.Unmarshal(b, reply); err != nil {
 					env.journal.Violate("message to a client", "%v", err)
 					return
+				}
+				if reply.GetCode() == messages.Code_CODE_OK {
+					c.reportStep(simview.Acknowledged, a.node)
 				}
 				c.inFlight = append(c.inFlight[:i], c.inFlight[i+1:]...)
 				c.answers = append(c.answers, reply)

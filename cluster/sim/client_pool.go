@@ -40,9 +40,8 @@ type clientEnv struct {
 	// previousExplorer generates the requests for a deploy's previous release.
 	previousExplorer *explore.Explorer
 	// context is that of all clients. It carries the run's inspector.
-	context context.Context
-	// onCall, if set, receives each call when it arrives at a node.
-	onCall func(node int, call *messages.Call)
+	context  context.Context
+	follower follower
 }
 
 // States of clients and checks in which guarantees are most easily violated.

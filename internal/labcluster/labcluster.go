@@ -72,7 +72,7 @@ func Partitions(w *sim.World, up func(node int) bool) []Partition {
 
 func partition(w *sim.World, a *messages.Assignment, isUp func(node int) bool) Partition {
 	master := w.MasterOf(a.GetPartition())
-	p := Partition{ID: a.GetPartition(), State: OK}
+	p := Partition{ID: a.GetPartition()}
 	up := 0
 	for _, r := range a.GetReplicas() {
 		node := w.NodeIndex(r.GetNodeId())
@@ -88,15 +88,22 @@ func partition(w *sim.World, a *messages.Assignment, isUp func(node int) bool) P
 	for _, r := range a.GetTarget() {
 		p.Target = append(p.Target, ring.NameOf(w.Table(), r.GetNodeId()))
 	}
+	p.SetState(2*up > len(a.GetReplicas()))
+	return p
+}
+
+// SetState derives the state from the other fields, and from whether a majority is up.
+func (p *Partition) SetState(majority bool) {
 	switch {
-	case 2*up <= len(a.GetReplicas()):
+	case !majority:
 		p.State = NoMajority
 	case p.Master == "":
 		p.State = NoMaster
 	case len(p.Target) > 0:
 		p.State = Moving
-	case up < len(a.GetReplicas()):
+	case slices.ContainsFunc(p.Replicas, func(r Replica) bool { return !r.Up }):
 		p.State = CopyMissing
+	default:
+		p.State = OK
 	}
-	return p
 }

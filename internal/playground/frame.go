@@ -21,6 +21,10 @@ type frame struct {
 	Violated []string `json:"violated,omitempty"`
 	// Verdict is set once the challenge is decided.
 	Verdict string `json:"verdict,omitempty"`
+	// FreshStart says why the challenge needs a new run, if it does.
+	FreshStart string `json:"fresh_start,omitempty"`
+	// Outage says why calls wait and what helps, while a partition has no majority.
+	Outage string `json:"outage,omitempty"`
 	// Trace is the hash of all events so far.
 	Trace string `json:"trace"`
 	// Last is set in the last frame of a run.
@@ -28,6 +32,8 @@ type frame struct {
 
 	// sentences counts those of the run so far.
 	sentences int
+	// ruined has the partitions that no command brings back.
+	ruined []uint64
 }
 
 // node is one machine.
@@ -38,7 +44,28 @@ type node struct {
 	Isolated bool   `json:"isolated"`
 	// Masters are the partitions that the node believes it is master of. The master of partition 0 runs the ring owner.
 	Masters []uint64 `json:"masters,omitempty"`
+	// Replaced are those of Masters that have elected a newer master.
+	Replaced []uint64 `json:"replaced,omitempty"`
+
+	// id changes when the node gives up its data. Either the ring owner has removed it, or it has found that its disk lacks
+	// confirmed writes. Only the second makes it emptied.
+	id               string
+	removed, emptied bool
 }
+
+// names returns the names of the nodes that match.
+func (f *frame) names(matches func(node) bool) (names []string) {
+	for _, n := range f.Nodes {
+		if matches(n) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+func isEmptied(n node) bool { return n.emptied }
+
+func isDead(n node) bool { return !n.Running }
 
 // share uses the memory of the previous frame for what has not changed, which is most of most frames.
 func (f *frame) share(previous *frame) {
@@ -59,6 +86,9 @@ func (f *frame) where(matches func(labcluster.Partition) bool) (ids []uint64) {
 	}
 	return ids
 }
+
+// works reports whether all clients get answers.
+func (f *frame) works() bool { return len(f.where(lacksMaster)) == 0 && f.Waiting == 0 }
 
 func lacksMajority(p labcluster.Partition) bool { return p.State == labcluster.NoMajority }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/internal/simview"
 )
 
-// ticksAfterLoss is how long a run continues after its first lost write, so that all partitions can elect masters. The checks
-// compare everything with one history, and can't judge much once the cluster has left it.
+// ticksAfterLoss is how long a run continues after its first lost write or ruined partition, so that all others can elect masters.
+// The checks compare everything with one history, and can't judge much once the cluster has left it.
 const ticksAfterLoss = 20
 
 // balanceTime lets the ring owner spread the masters of a new cluster, so that nothing moves until the user acts.
@@ -77,7 +77,7 @@ func (r *run) simulate() {
 			r.failure = fmt.Sprint(p)
 		}
 	}()
-	cfg, _ := labcluster.Config(r.script.Lab)
+	cfg := r.script.cluster()
 	cfg.Seed = r.script.Seed
 	cfg.Behaviors = behaviors()
 	if r.script.Defect != "" {
@@ -99,24 +99,35 @@ func (r *run) direct(w *sim.World, cfg sim.Config) {
 	w.Sleep(balanceTime)
 	inspector := simview.From(w.Client().Context())
 	writes := inspector.Writes(kind)
-	m := &machines{w: w, replicas: cfg.Replicas, paused: map[int]bool{}, isolated: map[int]bool{}}
-	n := &narrator{replicas: cfg.Replicas, orphaned: map[uint64]bool{}}
+	m := newMachines(w, inspector, cfg.Replicas)
+	n := newNarrator(m, r.script.Defect)
 	load := startLoad(w, cfg.Partitions)
-	user := newUser(w, cfg.Partitions, n)
-	inspector.Observe(user.observe)
-	judge := &judge{defect: r.script.Defect}
+	user := newUser(m, n, cfg.Partitions, r.script.Defect)
+	inspector.Observe(func(s simview.Step) {
+		m.observe(s)
+		n.observe(s)
+		user.observe(s)
+	})
+	judge := &judge{defect: r.script.Defect, replicas: cfg.Replicas}
+	ruins := &ruins{m: m, masterless: map[uint64]int{}}
 	last := ticksMax
-	n.begin(cfg, r.script.Defect)
+	n.begin(cfg)
 	for tick := 0; ; tick++ {
 		f := frame{
-			Tick: tick, Nodes: m.nodes(), Partitions: labcluster.Partitions(w, m.up), Writes: writes(), Waiting: load.waiting(),
-			Call: user.call, Violated: inspector.Violated(), Trace: fmt.Sprintf("%016x", inspector.Trace()),
+			Tick: tick, Nodes: m.nodes(), Partitions: m.partitions(), Writes: writes(), Waiting: load.waiting(),
+			Violated: inspector.Violated(), Trace: fmt.Sprintf("%016x", inspector.Trace()),
 		}
-		if f.Writes.Lost > 0 {
+		f.Call = user.callAt(&f)
+		if r.script.Defect == ackBeforeFsync { // in another run, a partition without a master would be a bug for the final checks
+			f.ruined = ruins.in(&f)
+		}
+		f.Outage = outage(&f, cfg.Replicas)
+		if f.Writes.Lost > 0 || len(f.ruined) > 0 {
 			last = min(last, tick+ticksAfterLoss)
 		}
 		f.Last = tick == last
 		f.Verdict = judge.verdict(&f)
+		f.FreshStart = freshStart(&f)
 		if tick > 0 {
 			f.share(&r.frames[tick-1])
 			n.compare(&r.frames[tick-1], &f)
@@ -134,9 +145,9 @@ func (r *run) direct(w *sim.World, cfg sim.Config) {
 		}
 		for _, c := range r.script.before(tick + 1)[len(r.script.before(tick)):] {
 			if c.verb == call {
-				user.send(m.entrance(user.partition))
-			} else if m.apply(c) {
-				n.command(c, &f)
+				user.send(tick)
+			} else if before := m.nodes(); m.apply(c) {
+				n.command(c, before)
 			}
 		}
 		w.Sleep(tickTime)

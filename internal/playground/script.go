@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/internal/labcluster"
 )
 
@@ -83,13 +84,26 @@ func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEE
 
 var (
 	releaseSyntax = regexp.MustCompile(`^\d{1,4}\.\d{1,4}\.\d{1,4}(-[a-z0-9.]{1,20})?$`)
+	plainSyntax   = regexp.MustCompile(`^[\w.,/-]+$`)
 	bodySyntax    = regexp.MustCompile(`^([a-z]+)/(\d+)/([a-z-]*)/([a-z0-9.,]*)/(\d{1,4})/([0-9a-f]{16}|)$`)
 	commandSyntax = regexp.MustCompile(`^(\d{1,4})\.(?:(add|call)|(kill|restart|pause|resume|isolate|heal)\.n([1-9]))$`)
 
 	errDamaged = errors.New("the link is damaged or incomplete; copy all of it again")
 )
 
-// ParseLink reads a link of the given release, with or without the address of the page. Its errors quote nothing of
+// OtherReleaseError refuses a link that another release has made.
+type OtherReleaseError struct {
+	from, release string
+	// Command replays the link with the program of its release. It is empty if the link would need quotes in a shell.
+	Command string
+}
+
+func (e *OtherReleaseError) Error() string {
+	return fmt.Sprintf("the link is from Ringmaster %s, and this is %s, which would play another run; replay it with the program of %s",
+		e.from, e.release, e.from)
+}
+
+// ParseLink reads a link of the given release, with or without the address of the page. The text of its errors quotes nothing of
 // the link except a well-formed release.
 func ParseLink(link, release string) (Script, error) {
 	if len(link) > linkMax {
@@ -98,8 +112,11 @@ func ParseLink(link, release string) (Script, error) {
 	link = strings.TrimSpace(link[strings.LastIndex(link, "#")+1:])
 	from, rest, _ := strings.Cut(link, "/")
 	if from != release && rest != "" && releaseSyntax.MatchString(from) {
-		return Script{}, fmt.Errorf("the link is from Ringmaster %s, and this is %s, which would play another run; "+
-			"use 'ringmaster lab --replay' of %s", from, release, from)
+		err := &OtherReleaseError{from: from, release: release}
+		if plainSyntax.MatchString(link) {
+			err.Command = "ringmaster lab --replay " + link
+		}
+		return Script{}, err
 	}
 	last := strings.LastIndex(rest, "/")
 	if from != release || last < 0 || rest[last+1:] != checksum(rest[:last]) {
@@ -180,6 +197,19 @@ func (s Script) before(tick int) []command {
 		n++
 	}
 	return s.commands[:n:n]
+}
+
+// until returns the script that ends with one of its frames.
+func (s Script) until(f *frame) Script {
+	s.commands = s.before(f.Tick)
+	s.end, s.trace = f.Tick, f.Trace
+	return s
+}
+
+// cluster returns the configuration of the script's lab.
+func (s Script) cluster() sim.Config {
+	cfg, _ := labcluster.Config(s.Lab) // validate has found it
+	return cfg
 }
 
 // agrees reports whether two scripts give the same frames up to a tick.

@@ -23,14 +23,20 @@ type request struct {
 	Tick int    `json:"tick"`
 	// Do is a command to give at the tick, such as "kill.n2". The reply then shows the next tick.
 	Do string `json:"do"`
+	// Solve replaces the link by a solution of its challenge, on the same cluster.
+	Solve bool `json:"solve"`
 }
 
-// reply has an Error, or else all other fields.
+// reply has an Error, or else all fields from Link on.
 type reply struct {
 	Error string `json:"error,omitempty"`
+	// Command replays a link that was refused because it is from another release.
+	Command string `json:"command,omitempty"`
 	// Link is the script with the request's command, up to End.
 	Link string `json:"link"`
 	End  int    `json:"end"`
+	// Shown is the link that ends with Frame.
+	Shown string `json:"shown"`
 	// Frame is from before the requested tick if the run is over, or needs further requests to get there.
 	Frame     *frame     `json:"frame"`
 	Sentences []sentence `json:"sentences"`
@@ -39,6 +45,7 @@ type reply struct {
 	Challenges []challenge `json:"challenges"`
 	Challenge  int         `json:"challenge"`
 	NodesMax   int         `json:"nodes_max"`
+	Replicas   int         `json:"replicas"`
 }
 
 // Session answers the requests of one page. It keeps one run, so a second page with another script makes it start over.
@@ -81,6 +88,9 @@ func (s *Session) Answer(text []byte) []byte {
 		if err != nil {
 			a = reply{Error: err.Error()}
 		}
+		if other, is := errors.AsType[*OtherReleaseError](err); is {
+			a.Command = other.Command
+		}
 	}
 	text, _ = json.Marshal(a) // it has only text and whole numbers
 	return text
@@ -99,6 +109,9 @@ func (s *Session) answer(q request) (a reply, err error) {
 		script, err = script.with(tick, q.Do)
 		tick++
 	}
+	if err == nil && q.Solve {
+		script, err = s.solve(script)
+	}
 	if err != nil {
 		return a, err
 	}
@@ -113,11 +126,29 @@ func (s *Session) answer(q request) (a reply, err error) {
 		script.trace = r.frames[script.end].Trace
 	}
 	a.Link = script.Link()
+	a.Shown = script.until(f).Link()
+	a.Replicas = script.cluster().Replicas
 	a.End, a.Frame, a.NodesMax = script.end, f, nodesMax
 	a.Sentences = r.sentences[max(0, f.sentences-sentencesShown):f.sentences]
 	a.Challenges = challengesFor(script)
 	a.Challenge = challengeOf(script.Defect)
 	return a, nil
+}
+
+// solve returns a script that wins the challenge of another, on its cluster. Luck decides that, so it tries several.
+func (s *Session) solve(script Script) (Script, error) {
+	for try := range triesMax {
+		candidate := attemptAt(script, try)
+		r := s.advance(candidate, 0)
+		for r.head() < candidate.end && !r.over() {
+			r.step()
+		}
+		if r.failure == "" && r.frames[min(candidate.end, r.head())].Verdict != "" {
+			candidate.end = min(candidate.end, r.head())
+			return candidate, nil
+		}
+	}
+	return script, fmt.Errorf("the hint has failed in %d tries on this cluster; try another lab or seed", triesMax)
 }
 
 // advance returns the run of a script, and brings it nearer to a tick.

@@ -84,6 +84,30 @@ func TestLinkReplaysWhatThePageShowed(t *testing.T) {
 	}
 }
 
+func TestSharedLinkEndsAtTheShownFrame(t *testing.T) {
+	p := openPage(t, "failover/1//5.kill.n2,25.restart.n2/30/")
+	p.seek(30)
+	p.seek(20)
+	p.session.Close()
+	script, err := ParseLink(p.Shown, release)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := replay(t, script); r.last.Trace != p.Frame.Trace || r.Differs || !strings.Contains(p.Shown, "/5.kill.n2/20/") {
+		t.Errorf("the page has the trace %s and the link %s; the replay:\n%s", p.Frame.Trace, p.Shown, r)
+	}
+}
+
+func TestLinkOfAnotherReleaseGetsItsCommand(t *testing.T) {
+	p := openPage(t, "failover/1///0/")
+	const old = "0.6.0/failover/1//20.kill.n2/50//e6c95fcd"
+	for link, want := range map[string]string{old: "ringmaster lab --replay " + old, old + ";id": "", old + " $(id)": ""} {
+		if a := p.ask(request{Link: link}); a.Command != want || !strings.Contains(a.Error, "from Ringmaster 0.6.0") {
+			t.Errorf("%s: got %q and %q, want the command %q", link, a.Error, a.Command, want)
+		}
+	}
+}
+
 func TestAnotherTraceIsReported(t *testing.T) {
 	p := openPage(t, "failover/1///3/0123456789abcdef")
 	if p.Differs {
@@ -125,8 +149,8 @@ func TestCallIsFollowedThroughTheCluster(t *testing.T) {
 	for _, h := range p.Frame.Call.Hops {
 		got = append(got, strings.Join(slices.Sorted(slices.Values(h.To)), " "))
 	}
-	entrance, atMaster := slaves[0]+"/coordinator", master+"/1"
-	want := []string{entrance, atMaster, atMaster, slaves[0] + "/1 " + slaves[1] + "/1", atMaster, entrance, userPlace}
+	entrance, atMaster := slaves[0]+"/coordinator", master+"/master/1"
+	want := []string{entrance, atMaster, atMaster, slaves[0] + "/slave/1 " + slaves[1] + "/slave/1", atMaster, entrance, userPlace}
 	if !slices.Equal(got, want) || !p.says("charged for 1 order") {
 		t.Errorf("got the hops %q, want %q; sentences: %v", got, want, p.Sentences)
 	}

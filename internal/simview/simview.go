@@ -4,10 +4,15 @@ package simview
 
 import "context"
 
-// Inspector shows a run that is in progress. Except for Abandon, its methods never change the run's events.
+// Inspector shows a run that is in progress. Except for Follow and Abandon, its methods never change the run's events.
 type Inspector interface {
-	// Observe passes the steps of all calls to f, from now on.
+	// Observe passes the steps of all replicas, and of the followed call, to f.
 	Observe(f func(Step))
+	// Follow selects the simulated client whose call is followed. route returns the node for each of its attempts. Call Observe first.
+	Follow(client any, route func() int)
+	// Voters returns the nodes of which a partition needs a majority; in the middle of a move, it needs one of each of two lists.
+	// A node that has lost its data is -1.
+	Voters(partition uint64) [][]int
 	// Writes returns a function that counts the commands to one kind of actor, as the checks see them.
 	Writes(kind string) func() Writes
 	// Violated names the guarantees that the checks have found violated so far.
@@ -18,17 +23,26 @@ type Inspector interface {
 	Abandon()
 }
 
-// Arrived is the name of the step in which a client's call reaches a node.
-const Arrived = "arrived"
+// The names of a call's steps, besides those of a replica's events.
+const (
+	// Sent: the client has sent the call to the node, which may be down.
+	Sent = "sent"
+	// Forwarded: the node's coordinator has sent the call to the node To.
+	Forwarded = "forwarded"
+	// Answered: the node's master has answered that the call succeeded.
+	Answered = "answered"
+	// Acknowledged: the client has received that answer from the node.
+	Acknowledged = "acknowledged"
+)
 
-// Step is something that a node did for a call.
+// Step is something that happened at a node.
 type Step struct {
-	Node int
-	// Name is Arrived, or the name of a replica's event.
-	Name             string
-	Partition, Index uint64
-	// Actor is kind/key if the step concerns one actor.
-	Actor string
+	Node, To int
+	// Name is one of the constants, or the name of a replica's event.
+	Name                   string
+	Partition, Term, Index uint64
+	// Followed is set if the step concerns the followed call, and its client still waits.
+	Followed bool
 }
 
 // Writes counts commands.

@@ -56,6 +56,21 @@ func (r *Audit) groupOf(a *messages.Assignment) configuration {
 	return configuration{voters: replicaIDs(a.GetReplicas())}
 }
 
+// Voters returns the IDs of the nodes that vote in a partition, which the table may not show yet. A joint configuration has two lists.
+func (r *Audit) Voters(partition uint64) (halves [][]string) {
+	group := r.groupOf(r.table.GetAssignments()[partition])
+	for _, half := range [][]uint64{group.voters, group.outgoing} {
+		var nodes []string
+		for _, id := range half {
+			nodes = append(nodes, r.homes[id].node)
+		}
+		if len(nodes) > 0 {
+			halves = append(halves, nodes)
+		}
+	}
+	return halves
+}
+
 // CompareHealth compares a health report with the disks.
 func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 	if v == nil || r.table == nil {

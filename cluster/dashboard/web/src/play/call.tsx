@@ -1,7 +1,9 @@
 // The user's call. It takes milliseconds, so the page retraces its hops slowly, by the real clock.
 import type { RefObject } from "preact";
-import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import { give } from "./player";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { isRepeatedClick } from "../faults";
+import { rolesOf } from "./node";
+import { give, lagMax } from "./player";
 import type { Frame, Hop } from "./types";
 
 /** hopMs is how long each hop is shown, and afterHops how many such times the whole path stays. */
@@ -17,45 +19,63 @@ export interface Shown {
   turn: (by: number) => void;
 }
 
-export function useShownHops({ call, nodes }: Frame): Shown {
-  const number = call?.number ?? 0;
-  const first = { call: number, count: 1, manual: false };
-  const [stored, setStep] = useState(first);
-  const step = stored.call === number ? stored : first;
+export function useShownHops({ call, tick }: Frame): Shown {
+  const began = call?.tick ?? 0;
   const hops = call?.hops ?? [];
+  const before = useRef(0);
+  const [stored, setStep] = useState({ began: 0, count: 1, manual: false });
+  // Only a call that has just begun plays by itself. One that a jump in time has uncovered shows its newest hop.
+  const fresh = began > before.current && tick - began <= lagMax;
+  const step = stored.began === began ? stored : { began, count: fresh ? 1 : hops.length + (call?.done ? afterHops : 0), manual: false };
   const count = Math.min(step.count, hops.length);
   const more = step.count < hops.length + (call?.done ? afterHops : 0);
+  useLayoutEffect(() => {
+    before.current = tick;
+    if (step !== stored) setStep(step);
+  });
   useEffect(() => {
-    setStep(step);
     const timer = more && !step.manual ? setTimeout(() => setStep({ ...step, count: step.count + 1 }), hopMs) : undefined;
     return () => clearTimeout(timer);
-  }, [number, step.count, step.manual, more]);
-  // After the next fault, the arrows of a finished call would point at roles that have changed.
-  const faults = nodes.map((n) => [n.running, n.paused, n.isolated]).join();
-  useEffect(() => {
-    if (call?.done) setStep({ ...first, count: hops.length + afterHops });
-  }, [faults]);
+  }, [began, step.count, step.manual, more]);
   return {
     count,
     drawn: call?.done && !more ? [] : hops.slice(0, count),
-    turn: (by) => setStep({ call: number, count: Math.max(1, count + by), manual: count + by < hops.length }),
+    turn: (by) => setStep({ began, count: Math.max(1, count + by), manual: count + by < hops.length }),
   };
 }
 
+export const placesOf = (hop: Hop) => [...(hop.from ?? []), ...hop.to];
+
+/** changesSince tells how the replicas of a hop differ in a later frame. */
+function changesSince(hop: Hop, frame: Frame): string {
+  const changes = placesOf(hop).flatMap((place) => {
+    const [name, role, id] = place.split("/");
+    const node = frame.nodes.find((n) => n.name === name);
+    if (!node || (role !== "master" && role !== "slave")) return [];
+    if (!node.running) return `${name} is dead`;
+    return rolesOf(node, frame)[role].includes(Number(id)) ? [] : `${name} is no longer ${role === "master" ? "the" : "a"} ${role}`;
+  });
+  return changes.length > 0 ? ` By now, ${changes.join(", and ")}.` : "";
+}
+
 /** Caller is the user's client, with the sentence for the current hop. */
-export function Caller({ frame: { call, last }, shown }: { frame: Frame; shown: Shown }) {
+export function Caller({ frame, shown }: { frame: Frame; shown: Shown }) {
+  const { call, last } = frame;
   const hops = call?.hops ?? [];
+  const hop = hops[shown.count - 1];
   const open = call !== undefined && !call.done;
   const busy = open || last;
+  const send = (e: MouseEvent) => busy || isRepeatedClick(e) || give("call");
   return (
     <div class="caller">
-      <button type="button" class="primary" data-place="you" aria-disabled={busy} onClick={() => busy || give("call")}>
+      <button type="button" class="primary" data-place="you" aria-disabled={busy} onClick={send}>
         Send a call
       </button>
       <p role="status">
         {!call && "Charge an order to your own account, and then watch a slow replay of the call."}
         {shown.count > 0 && <b>{shown.count}. </b>}
-        {hops[shown.count - 1]?.text}
+        {hop?.text}
+        {hop && <i>{changesSince(hop, frame)}</i>}
         {open && shown.count === hops.length && <b> The call is waiting…</b>}
       </p>
       {call && (
@@ -116,7 +136,13 @@ function shapeOf(picture: HTMLElement, hop: Hop): Shape {
 /** Arrows draws hops over the picture, the newest one in bold. */
 export function Arrows({ hops, picture }: { hops: Hop[]; picture: RefObject<HTMLElement | null> }) {
   const [shapes, setShapes] = useState<Shape[]>([]);
-  // Any frame may move the places.
+  // Any frame may move the places, and so may a new size.
+  const [, setSize] = useState<unknown>();
+  useEffect(() => {
+    const observer = new ResizeObserver(setSize);
+    observer.observe(picture.current!);
+    return () => observer.disconnect();
+  }, []);
   useLayoutEffect(() => {
     const next = hops.map((hop) => shapeOf(picture.current!, hop));
     if (JSON.stringify(next) !== JSON.stringify(shapes)) setShapes(next);

@@ -1,13 +1,13 @@
 import { useRef } from "preact/hooks";
 import { isRepeatedClick } from "../faults";
 import { Mark, Panel } from "../parts";
-import { Arrows, Caller, useShownHops } from "./call";
+import { Arrows, Caller, placesOf, useShownHops } from "./call";
 import { NodeCard } from "./node";
 import { give } from "./player";
-import type { Frame } from "./types";
+import type { Reply } from "./types";
 
 /** Cluster draws the user's client, the nodes, and the user's call between them. */
-export function Cluster({ frame, nodesMax }: { frame: Frame; nodesMax: number }) {
+export function Cluster({ reply: { frame, nodes_max: nodesMax, replicas } }: { reply: Reply }) {
   const picture = useRef<HTMLDivElement>(null);
   const shown = useShownHops(frame);
   const full = frame.last || frame.nodes.length >= nodesMax;
@@ -25,15 +25,14 @@ export function Cluster({ frame, nodesMax }: { frame: Frame; nodesMax: number })
         <Caller frame={frame} shown={shown} />
         <div class="cards">
           {frame.nodes.map((n, i) => (
-            <NodeCard key={n.name} node={n} index={i} frame={frame} />
+            <NodeCard key={n.name} node={n} index={i} frame={frame} pointedAt={shown.drawn.flatMap(placesOf)} />
           ))}
         </div>
         <Arrows hops={shown.drawn} picture={picture} />
       </div>
-      {frame.partitions.some((p) => p.id > 0 && p.state === "no majority") && (
+      {frame.outage && (
         <p class="lesson">
-          <Mark level="warn" /> <b>Calls wait, on purpose.</b> A write is safe only on a majority of its copies, and too few are in
-          reach. Restart, resume or heal nodes to continue.
+          <Mark level="warn" /> {frame.outage}
         </p>
       )}
       <dl class="terms">
@@ -43,9 +42,16 @@ export function Cluster({ frame, nodesMax }: { frame: Frame; nodesMax: number })
         <div>
           <dt class="chip master">master</dt> <dd>runs the code of one partition</dd>
         </div>
-        <div>
-          <dt class="chip">slave</dt> <dd>keeps a copy, and can take over</dd>
-        </div>
+        {frame.nodes.some((n) => n.replaced) && (
+          <div>
+            <dt class="chip master replaced">master</dt> <dd>was replaced, but doesn't know it yet; it can't commit anything</dd>
+          </div>
+        )}
+        {replicas > 1 && (
+          <div>
+            <dt class="chip">slave</dt> <dd>keeps a copy, and can take over</dd>
+          </div>
+        )}
         <div>
           <dt>coordinators</dt> <dd>pass calls to the masters</dd>
         </div>

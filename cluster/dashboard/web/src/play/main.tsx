@@ -1,14 +1,15 @@
 // The playground: a simulated cluster that the user breaks. See Go's package playground.
 import { render } from "preact";
-import { Status } from "../parts";
+import { Command, Status } from "../parts";
 import { Challenges } from "./challenges";
 import { Cluster } from "./cluster";
 import { Counter } from "./counter";
-import { failure, notice, reply, run } from "./player";
+import { failure, notice, refused, reply, run } from "./player";
 import { LabeledRing } from "./ring";
 import { Share } from "./share";
-import { engine, loaded } from "./simulator";
+import { engine, loaded, stalled } from "./simulator";
 import { Story } from "./story";
+import { followSiteTheme } from "./theme";
 import { TimeBar } from "./time";
 import type { Reply } from "./types";
 import "../style.css";
@@ -22,10 +23,14 @@ function Loading() {
     <label class="panel loading">
       {downloading ? `Loading the simulator: ${megabytes(loaded.value)} of ${megabytes(downloading.bytes)} MB` : "Starting the cluster…"}
       {engine && <progress max={engine.bytes} value={loaded.value} />}
+      <span role="status">
+        {stalled.value && <Status level="warn">The download has stalled. Wait, or check your connection and reload the page.</Status>}
+      </span>
     </label>
   );
 }
 
+/** Notice stays at the top of the window, because it answers buttons anywhere on the page. */
 function Notice() {
   const n = failure.value ? ({ level: "bad", text: failure.value } as const) : notice.value;
   return (
@@ -33,7 +38,27 @@ function Notice() {
       {n && (
         <p class={n.level}>
           <Status level={n.level}>{n.text}</Status>
+          {!failure.value && (
+            <button type="button" onClick={() => (notice.value = undefined)}>
+              Close
+            </button>
+          )}
         </p>
+      )}
+    </div>
+  );
+}
+
+function RefusedLink() {
+  const r = refused.value;
+  return (
+    <div role="alert" class="refused-link">
+      {r && (
+        <>
+          <Status level="warn">{r.text}</Status>
+          {r.command && <Command text={r.command} />}
+          <p>Here is a new run instead.</p>
+        </>
       )}
     </div>
   );
@@ -46,9 +71,9 @@ const Run = ({ of: r }: { of: Reply }) => (
       <Counter frame={r.frame} defect={r.challenge > 0} />
     </div>
     <div class="stage">
-      <Cluster frame={r.frame} nodesMax={r.nodes_max} />
+      <Cluster reply={r} />
       <Story sentences={r.sentences} />
-      <LabeledRing frame={r.frame} />
+      <LabeledRing frame={r.frame} slaves={r.replicas > 1} />
     </div>
     <Share reply={r} />
   </>
@@ -56,6 +81,7 @@ const Run = ({ of: r }: { of: Reply }) => (
 
 const App = () => (
   <>
+    <Notice />
     <main class="play">
       <header>
         <h1>Break this cluster</h1>
@@ -69,7 +95,7 @@ const App = () => (
           </a>
         )}
       </header>
-      <Notice />
+      <RefusedLink />
       {reply.value ? <Run of={reply.value} /> : !failure.value && <Loading />}
       <p class="hint">
         The supervisors, coordinators, masters, slaves and ring owner run the same code as in production. Gossip, disks, clocks and
@@ -80,5 +106,6 @@ const App = () => (
   </>
 );
 
+if (engine) followSiteTheme();
 render(<App />, document.getElementById("app")!);
 run();

@@ -17,7 +17,7 @@ function show(frame: Frame): Partition[] {
 }
 
 /** LabeledRing is the dashboard's ring, with the name of each partition's master beside it. */
-export function LabeledRing({ frame }: { frame: Frame }) {
+export function LabeledRing({ frame, slaves }: { frame: Frame; slaves: boolean }) {
   const list = useMemo(() => show(frame), [JSON.stringify(frame.partitions), frame.nodes.length]);
   const shown = list.slice(1);
   const served = shown.filter((p) => p.master && p.state !== "no majority").length;
@@ -47,7 +47,10 @@ export function LabeledRing({ frame }: { frame: Frame }) {
           })}
         </svg>
       </div>
-      <p class="hint">An account's name hashes to one partition. The outer band is its master, and the inner bands are its slaves.</p>
+      <p class="hint">
+        An account's name hashes to one partition.{" "}
+        {slaves ? "The outer band is its master, and the inner bands are its slaves." : "The band is its master."}
+      </p>
     </Panel>
   );
 }

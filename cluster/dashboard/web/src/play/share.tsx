@@ -2,8 +2,8 @@ import { Command, Copy } from "../parts";
 import { playing, remember, seconds } from "./player";
 import type { Reply } from "./types";
 
-/** Share shows the link of the run. It stops the time, because the link grows with it. */
-export function Share({ reply: { link, frame } }: { reply: Reply }) {
+/** Share shows the link of the run up to the shown moment. It stops the time, because the link grows with it. */
+export function Share({ reply: { shown: link, frame, end } }: { reply: Reply }) {
   const address = `${location.origin}${location.pathname}#${link}`;
   const toggle = (e: Event) => {
     if (!(e.currentTarget as HTMLDetailsElement).open) return;
@@ -13,7 +13,10 @@ export function Share({ reply: { link, frame } }: { reply: Reply }) {
   return (
     <details class="panel share" onToggle={toggle}>
       <summary>Share this run, or replay it in a terminal</summary>
-      <p>The link holds the release, the seed and your commands with their times, so it replays this run exactly.</p>
+      <p>
+        The link holds the release, the seed and your commands with their times, so it replays this run exactly.
+        {frame.tick < end && <b> It ends at {seconds(frame.tick)}, the moment shown, and leaves out everything later.</b>}
+      </p>
       <div class="command">
         <code tabIndex={0}>{address}</code>
         <Copy text={address} label="Copy the link" />

@@ -1,18 +1,20 @@
-import { Choice, Status } from "../parts";
-import { lagMax, notice, playing, position, replayEnd, seconds, seek, speed, switchTo, ticksPerSecond } from "./player";
+import { Mark } from "../parts";
+import { Reminder } from "./challenges";
+import { Speed, StartAgain } from "./controls";
+import { lagMax, notice, playing, position, replayEnd, seconds, seek, ticksPerSecond } from "./player";
 import type { Reply } from "./types";
 
 /** modeOf says why the cluster does not simply run, if so. */
 function modeOf({ frame, end }: Reply): string {
   if (position.value > frame.tick + lagMax) return `Simulating up to ${seconds(position.value)}…`;
   if (frame.last) return "The run has ended.";
-  if (frame.tick < end) return `${replayEnd.value ? "This is a replay" : "This is the past"}. A command here discards everything later.`;
+  if (frame.tick < end) return `${replayEnd.value ? "This is a replay" : "This is the past"}. A command discards the rest.`;
   return playing.value ? "" : "Time is stopped. Each command takes one step.";
 }
 
 /** TimeBar stops, steps and rewinds the virtual time. On a phone, it also shows the newest sentence. */
 export function TimeBar({ reply }: { reply: Reply }) {
-  const { frame, end, challenges, challenge, sentences } = reply;
+  const { frame, end, sentences } = reply;
   const newest = sentences.at(-1);
   const toggle = () => {
     playing.value = !playing.value && !frame.last;
@@ -20,9 +22,10 @@ export function TimeBar({ reply }: { reply: Reply }) {
   };
   return (
     <section class="time" aria-label="Time">
+      <Reminder reply={reply} />
       {newest && (
         <p class="newest" aria-hidden="true">
-          <Status level={newest.tone}>{newest.text}</Status>
+          <Mark level={newest.tone} /> {newest.text}
         </p>
       )}
       <button type="button" class="toggle" aria-disabled={frame.last} onClick={toggle}>
@@ -44,17 +47,8 @@ export function TimeBar({ reply }: { reply: Reply }) {
       />
       <span role="timer">{seconds(frame.tick)}</span>
       <span class="mode">{modeOf(reply)}</span>
-      <Choice
-        label="Speed"
-        value={speed.value}
-        options={[["0.25", "¼×"], ["1", "1×"]]}
-        set={(v) => {
-          speed.value = v;
-        }}
-      />
-      <button type="button" onClick={() => switchTo(challenges[challenge]!.start)}>
-        Start again
-      </button>
+      <Speed />
+      <StartAgain reply={reply} />
     </section>
   );
 }

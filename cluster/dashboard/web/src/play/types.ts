@@ -5,18 +5,22 @@ export interface Request {
   link: string;
   tick: number;
   do?: string;
+  solve?: boolean;
 }
 
 export interface Reply {
   error?: string;
+  command?: string;
   link: string;
   end: number;
+  shown: string;
   frame: Frame;
   sentences: Sentence[];
   differs: boolean;
   challenges: Challenge[];
   challenge: number;
   nodes_max: number;
+  replicas: number;
 }
 
 export interface Frame {
@@ -28,6 +32,8 @@ export interface Frame {
   call?: Call;
   violated?: string[];
   verdict?: string;
+  fresh_start?: string;
+  outage?: string;
   trace: string;
   last: boolean;
 }
@@ -38,6 +44,7 @@ export interface Node {
   paused: boolean;
   isolated: boolean;
   masters?: number[];
+  replaced?: number[];
 }
 
 export interface Partition {
@@ -49,7 +56,7 @@ export interface Partition {
 }
 
 export interface Call {
-  number: number;
+  tick: number;
   hops?: Hop[];
   done: boolean;
 }
@@ -71,7 +78,6 @@ export interface Challenge {
   goal: string;
   hint: string;
   start: string;
-  solution: string;
 }
 
 /** Engine describes the site's WebAssembly: the names of its files, its compressed size, and Ringmaster's version. */
@@ -83,4 +89,7 @@ export interface Engine {
 }
 
 /** FromWorker is what the worker posts: its progress, and then the reply to each request. */
-export type FromWorker = { loaded: number } | { reply: string } | { failure: string };
+export type FromWorker = { loaded: number } | { reply: string } | { failure: string; cause: Cause };
+
+/** Cause is what has made the simulator fail. */
+export type Cause = "download" | "browser" | "program";

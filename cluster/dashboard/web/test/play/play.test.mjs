@@ -1,10 +1,8 @@
 // Uses the playground in Chromium: the site's page, and that of 'lab --play'. LINKS sets the number of random links.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { after, test } from "node:test";
 import { launch, open, review } from "../browser.mjs";
-import { nativeTrace, program, randomLink, release } from "./links.mjs";
+import { nativeTrace, randomLink, release, startLab } from "./links.mjs";
 import { serve } from "./site.mjs";
 
 const { server, url } = await serve();
@@ -51,7 +49,7 @@ test("the keyboard is enough to charge an order twice", async () => {
   for (let step = 0; step < 35; step++) await button("Step").press("Enter");
   await button("Resume n1").press("Enter");
   await button("Play").press("Enter");
-  await page.getByText("Solved.").waitFor();
+  await page.getByText("Solved.").first().waitFor();
   await button("Stop time").press("Enter");
   await review(page, "playground");
   assert.deepEqual(errors, []);
@@ -69,10 +67,7 @@ test("a double click gives one command, and Back returns to the previous run", a
 });
 
 test("'lab --play' serves the same page, whose command replays the run", async (t) => {
-  const lab = spawn(program, ["lab", "split", "--play", "--listen", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "inherit"] });
-  t.after(() => lab.kill());
-  const [banner] = await once(lab.stdout, "data");
-  const local = await open(browser, /http:\S+/.exec(banner)[0]);
+  const local = await open(browser, await startLab(t, "split"));
   await button("Kill n5", local.page).click();
   await button("Send a call", local.page).click();
   await local.page.getByRole("log").getByText("Your call is acknowledged").waitFor();
