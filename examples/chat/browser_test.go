@@ -59,7 +59,7 @@ func TestBrowser(t *testing.T) {
 	t.Cleanup(control.Close)
 	t.Cleanup(page.Close)
 	accessFile := filepath.Join(t.TempDir(), "access.yaml")
-	token, err := webdemo.CreateAccessFile(accessFile, demo.Kinds...)
+	token, err := webdemo.CreateAccessFile(t.Context(), accessFile, demo.Kinds...)
 	if err != nil {
 		t.Fatal(err)
 	}

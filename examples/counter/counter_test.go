@@ -4,61 +4,46 @@ import (
 	"math"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
 // live is a counter in memory, without a cluster.
 type live struct {
-	t          *testing.T
-	activation *actors.Activation
-	add, get   *actors.Method
+	t     *testing.T
+	world *actorstest.World
 }
 
+const key = "page-42"
+
 func start(t *testing.T, state *pb.Counter) *live {
-	t.Helper()
-	behavior := counter.Behavior()
-	data, err := proto.Marshal(state)
-	if err != nil {
-		t.Fatal(err)
+	w := actorstest.New(t, counter.Behavior())
+	if state != nil {
+		w.Put(actors.ActorID{Kind: "counter", Key: key}, state, 1)
 	}
-	activation, err := behavior.Activate(actors.ActorID{Kind: "counter", Key: "page-42"}, actors.Stored{State: data}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	add, _ := behavior.Method(counter.Add.Name())
-	get, _ := behavior.Method(counter.Get.Name())
-	return &live{t: t, activation: activation, add: add, get: get}
+	return &live{t, w}
 }
 
 // count returns the value in a reply, or the code of the rejection.
-func (l *live) count(effects actors.Effects, err error) (int64, string) {
+func (l *live) count(reply *pb.Count, err error) (int64, string) {
 	l.t.Helper()
-	if err != nil {
+	rejection := actors.RejectionOf(err)
+	if err != nil && rejection == nil {
 		l.t.Fatal(err)
 	}
-	var reply pb.Count
-	if err := proto.Unmarshal(effects.Reply, &reply); err != nil {
-		l.t.Fatal(err)
-	}
-	return reply.GetValue(), effects.Rejection.GetCode()
+	return reply.GetValue(), rejection.GetCode()
 }
 
 func (l *live) adds(delta int64) (int64, string) {
 	l.t.Helper()
-	payload, err := proto.Marshal(&pb.AddRequest{Delta: delta})
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	return l.count(l.activation.Command(actors.Input{Method: l.add, Payload: payload}))
+	return l.count(counter.Add.Call(l.t.Context(), l.world, key, &pb.AddRequest{Delta: delta}))
 }
 
 func (l *live) value() int64 {
 	l.t.Helper()
-	value, _ := l.count(l.activation.Query(actors.Input{Method: l.get}))
+	value, _ := l.count(counter.Get.Call(l.t.Context(), l.world, key, &pb.GetRequest{}))
 	return value
 }
 

@@ -49,7 +49,7 @@ func TestBrowser(t *testing.T) {
 		t.Fatal(err)
 	}
 	accessFile := filepath.Join(t.TempDir(), "access.yaml")
-	token, err := webdemo.CreateAccessFile(accessFile, board.Kind)
+	token, err := webdemo.CreateAccessFile(t.Context(), accessFile, board.Kind)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/register"
 	pb "github.com/ringmaster/ringmaster/examples/register/registerpb"
@@ -21,31 +20,64 @@ import (
 
 // view is the ring's data about the register's partition.
 type view struct {
-	ring      api.RingView
+	ring      ring
 	partition uint64
 	master    string
 	// slaves are the other nodes with a replica.
 	slaves []string
 }
 
-// look reads the ring from a running node.
-func look(ctx context.Context, local *cluster.Local) (view, error) {
-	v := view{partition: ring.Partition(register.Read.Kind(), key, partitions)}
-	addr := local.Nodes()[0].Addr()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v1/ring", nil)
+// ring is the answer to GET /v1/ring.
+type ring struct {
+	Epoch   uint64
+	Balance float64
+	Nodes   []struct {
+		Name            string
+		Copies, Masters int
+	}
+	Partitions []struct {
+		ID       uint64
+		Master   string
+		Replicas []string
+	}
+}
+
+// systemPartition holds the ring's table, and no actors.
+const systemPartition = 0
+
+// request sends a request without parameters to a running node, and decodes the answer.
+func request(ctx context.Context, local *cluster.Local, method, path string, into any) (http.Header, error) {
+	url := "http://" + local.Nodes()[0].Addr() + path
+	req, err := http.NewRequestWithContext(ctx, method, url, nil)
 	if err != nil {
-		return v, err
+		return nil, err
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return v, err
+		return nil, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return v, fmt.Errorf("GET http://%s/v1/ring: %s", addr, resp.Status)
+		return nil, fmt.Errorf("%s %s: %s", method, url, resp.Status)
 	}
-	if err := json.NewDecoder(resp.Body).Decode(&v.ring); err != nil {
-		return v, fmt.Errorf("GET http://%s/v1/ring: %w", addr, err)
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+		return nil, fmt.Errorf("%s %s: %w", method, url, err)
+	}
+	return resp.Header, nil
+}
+
+// look finds the register in the ring.
+func look(ctx context.Context, local *cluster.Local) (v view, err error) {
+	header, err := request(ctx, local, http.MethodPost, "/v1/actors/register/"+key+"/Read", &struct{}{})
+	if err != nil {
+		return v, err
+	}
+	v.partition, err = strconv.ParseUint(header.Get("Actor-Partition"), 10, 64)
+	if err != nil {
+		return v, err
+	}
+	if _, err := request(ctx, local, http.MethodGet, "/v1/ring", &v.ring); err != nil {
+		return v, err
 	}
 	for _, p := range v.ring.Partitions {
 		if p.ID != v.partition {
@@ -70,17 +102,17 @@ func figures(ctx context.Context, out io.Writer, local *cluster.Local, v view) e
 	if err != nil {
 		return err
 	}
-	f := ring.TableFigures{Balance: v.ring.Balance}
+	copies := 0
 	for _, p := range v.ring.Partitions {
-		if p.ID != ring.SystemPartition {
-			f.Partitions++
-			f.Copies += len(p.Replicas)
+		if p.ID != systemPartition {
+			copies += len(p.Replicas)
 		}
 	}
-	stored := float64(size) * f.ReplicationFactor()
-	fmt.Fprintf(out, "R = N / M = %d replicas / %d partitions = %.2f\n", f.Copies, f.Partitions, f.ReplicationFactor())
-	fmt.Fprintf(out, "P = D / N = %.0f bytes / %d replicas = %.0f bytes\n", stored, f.Copies, f.PartitionSize(stored))
-	fmt.Fprintf(out, "balance %.2f, epoch %d\n\n", f.Balance, v.ring.Epoch)
+	replication := float64(copies) / partitions
+	stored := float64(size) * replication
+	fmt.Fprintf(out, "R = N / M = %d replicas / %d partitions = %.2f\n", copies, partitions, replication)
+	fmt.Fprintf(out, "P = D / N = %.0f bytes / %d replicas = %.0f bytes\n", stored, copies, stored/float64(copies))
+	fmt.Fprintf(out, "balance %.2f, epoch %d\n\n", v.ring.Balance, v.ring.Epoch)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tREPLICAS\tMASTERS\tSTATE")
 	for _, n := range v.ring.Nodes {

@@ -1,6 +1,7 @@
 package register_test
 
 import (
+	"context"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -8,17 +9,15 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/examples/register"
 	pb "github.com/ringmaster/ringmaster/examples/register/registerpb"
 )
 
 // TestRegister runs a sequence of operations on one register.
 func TestRegister(t *testing.T) {
-	behavior := register.Behavior()
-	live, err := behavior.Activate(actors.ActorID{Kind: "register", Key: "r"}, actors.Stored{}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := actorstest.New(t, register.Behavior())
+	id := actors.ActorID{Kind: "register", Key: "r"}
 	for i, step := range []struct {
 		request proto.Message
 		want    proto.Message
@@ -39,41 +38,27 @@ func TestRegister(t *testing.T) {
 		{&pb.WriteRequest{}, &pb.WriteReply{Version: 5}, true},
 		{&pb.ReadRequest{}, &pb.ReadReply{Version: 5, Found: true}, false},
 	} {
-		effects := run(t, behavior, live, step.request)
-		got := step.want.ProtoReflect().New().Interface()
-		if err := proto.Unmarshal(effects.Reply, got); err != nil {
+		before := actorstest.State[*pb.Register](w, id)
+		got, err := call(t.Context(), w, id.Key, step.request)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(step.want, got, protocmp.Transform()); diff != "" {
 			t.Errorf("step %d, %v (-want +got):\n%s", i, step.request, diff)
 		}
-		if effects.Changed != step.changed {
-			t.Errorf("step %d, %v: got changed %t, want %t", i, step.request, effects.Changed, step.changed)
+		if changed := !proto.Equal(before, actorstest.State[*pb.Register](w, id)); changed != step.changed {
+			t.Errorf("step %d, %v: got changed %t, want %t", i, step.request, changed, step.changed)
 		}
 	}
 }
 
-// run runs the method that takes this request.
-func run(t *testing.T, behavior *actors.Behavior, live *actors.Activation, request proto.Message) actors.Effects {
-	t.Helper()
-	payload, err := proto.Marshal(request)
-	if err != nil {
-		t.Fatal(err)
+// call calls the method that takes this request.
+func call(ctx context.Context, c actors.Client, key string, request proto.Message) (proto.Message, error) {
+	switch m := request.(type) {
+	case *pb.WriteRequest:
+		return register.Write.Call(ctx, c, key, m)
+	case *pb.CompareAndSwapRequest:
+		return register.CompareAndSwap.Call(ctx, c, key, m)
 	}
-	for _, m := range behavior.Methods() {
-		if m.Request.Descriptor() != request.ProtoReflect().Descriptor() {
-			continue
-		}
-		run := live.Command
-		if m.Query {
-			run = live.Query
-		}
-		effects, err := run(actors.Input{Method: m, Payload: payload})
-		if err != nil || effects.Rejection != nil {
-			t.Fatalf("%s: %v %v", m, err, effects.Rejection)
-		}
-		return effects
-	}
-	t.Fatalf("no method takes a %T", request)
-	return actors.Effects{}
+	return register.Read.Call(ctx, c, key, request.(*pb.ReadRequest))
 }

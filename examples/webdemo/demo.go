@@ -13,12 +13,14 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cmd"
 )
 
 // Demo is a whole application in one process.
@@ -51,7 +53,7 @@ func (d Demo) Run(ctx context.Context, args []string) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	accessFile := filepath.Join(dir, "access.yaml")
-	token, err := CreateAccessFile(accessFile, d.Kinds...)
+	token, err := CreateAccessFile(ctx, accessFile, d.Kinds...)
 	if err != nil {
 		return err
 	}
@@ -103,14 +105,20 @@ func Serve(ctx context.Context, listener net.Listener, backend http.Handler) err
 	return nil
 }
 
-// CreateAccessFile does what 'access init' and 'access token --tickets' do, and returns the token.
-func CreateAccessFile(name string, kinds ...string) (string, error) {
-	if err := access.Create(name); err != nil {
+// CreateAccessFile returns the token of a backend that may call some kinds, and issue tickets for them.
+func CreateAccessFile(ctx context.Context, name string, kinds ...string) (string, error) {
+	if _, err := runAccess(ctx, name, "init"); err != nil {
 		return "", err
 	}
-	token, hash := access.NewToken()
-	return token, access.AddToken(name, access.Token{
-		Name: "web", Hash: hash, TicketKey: access.TicketKeyOf(token),
-		Roles: access.RoleList{access.RoleCaller}, Kinds: kinds,
-	})
+	return runAccess(ctx, name, "token", "web", "--role", "caller", "--tickets", "--kind", strings.Join(kinds, ","))
+}
+
+// runAccess runs a command of 'ringmaster access' on an access file, and returns its output.
+func runAccess(ctx context.Context, file string, args ...string) (string, error) {
+	var out, problem strings.Builder
+	line := slices.Concat([]string{"access"}, args, []string{"--quiet", "--access-file", file})
+	if cmd.Run(ctx, line, cmd.Streams{Out: &out, Err: &problem}) != cmd.ExitOK {
+		return "", errors.New(strings.TrimSpace(problem.String()))
+	}
+	return strings.TrimSpace(out.String()), nil
 }

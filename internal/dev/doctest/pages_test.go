@@ -339,17 +339,17 @@ func runSession(t *testing.T, bin, dir string, commands []command) {
 }
 
 // Complete programs and tests in the documentation compile.
-func TestGoBlocks(t *testing.T) { checkGoBlocks(t, "list", "-export", "-test") }
+func TestGoBlocks(t *testing.T) { checkGoBlocks(t, pages(t), "list", "-export", "-test") }
 
 // With an empty cache, vet first analyzes all dependencies.
 func TestGoBlocksPassVet(t *testing.T) {
 	testkit.Slow(t)
-	checkGoBlocks(t, "vet")
+	checkGoBlocks(t, pages(t), "vet")
 }
 
-// checkGoBlocks runs the go command on each complete file of the documentation.
-func checkGoBlocks(t *testing.T, args ...string) {
-	for page, text := range pages(t) {
+// checkGoBlocks runs the go command on each complete file of some pages.
+func checkGoBlocks(t *testing.T, texts map[string]string, args ...string) {
+	for page, text := range texts {
 		for line, block := range goBlocks(text) {
 			name := "block.go"
 			if strings.Contains(block, "testing.T") {

@@ -164,9 +164,7 @@ func (l *life) checkCopies(c actors.Directory, exports map[string]table) {
 	if l.site.deployed.release.Number%2 == 1 {
 		l.checkList(accounts, actors.ListQuery{Kind: app.Accounts, Where: "balance < 1000000000"}, listStates[*pb.Account](c))
 	}
-	if l.site.deployed.program != l.released { // 0.6.0 refuses these options
-		l.checkListOptions(c, accounts)
-	}
+	l.checkListOptions(c, accounts)
 	l.checkQueries(c, accounts)
 }
 

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,8 +46,6 @@ type life struct {
 	// current and released are the builds of the application.
 	current, released string
 	archive           archive
-	// finalized is set once the cluster has the newest feature level.
-	finalized atomic.Bool
 
 	// soakClient is set only in a soak. All workloads share it, because a new connection would hide the leaks of the old one.
 	soakClient *client.Client
@@ -185,7 +182,6 @@ func (l *life) recordState() {
 
 // found creates the cluster.
 func (l *life) found(program string, nodes int) {
-	l.finalized.Store(program == l.current)
 	l.issuePublicCertificate()
 	l.must(l.site.deploy(deployment{program: program, release: app.Release{Schema: 1}, partitions: 12}))
 	if l.site.allUseSecret {

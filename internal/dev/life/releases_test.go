@@ -56,12 +56,24 @@ func (l *life) upgrade() {
 		l.restart(node)
 		l.alongside(wideFeature, payWide) // with each mix of old and new masters
 	}
-	l.checkUpgradeAdvice()
+	if l.raisesLevel() {
+		l.checkUpgradeAdvice()
+	}
 	l.finalize()
 	if o := l.try("doctor"); strings.Contains(o.stdout, "upgrade: ") {
 		l.t.Fatalf("true: the upgrade is finalized, but %s", o)
 	}
 	restore()
+}
+
+// raisesLevel reports whether the nodes' program has a higher feature level than the cluster.
+func (l *life) raisesLevel() bool {
+	var upgrade struct {
+		Level  uint32
+		Newest uint32 `json:"newest_level"`
+	}
+	l.read(&upgrade, "upgrade", "status")
+	return upgrade.Level < upgrade.Newest
 }
 
 // checkUpgradeAdvice checks that doctor names the operator, who has made backups, but not the nodes, which have a schedule.
@@ -85,7 +97,6 @@ func (l *life) finalize() {
 		}
 		return nil
 	})
-	l.finalized.Store(true)
 }
 
 // deployNext adds or drops an index, and starts new runs with the other version.

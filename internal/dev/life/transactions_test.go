@@ -32,16 +32,6 @@ func (u *use) narrowOrWideAccounts() []string {
 	return u.wideAccounts()
 }
 
-// onceFinalized returns a feature that only makes a deposit until the cluster has the newest feature level.
-func onceFinalized(run func(*use) error) func(*use) error {
-	return func(u *use) error {
-		if !u.workload.life.finalized.Load() {
-			return deposit(u)
-		}
-		return run(u)
-	}
-}
-
 func payWide(u *use) error {
 	accounts := u.wideAccounts()
 	u.expectPayment("", accounts)
@@ -153,7 +143,7 @@ func commission(u *use) error {
 // identify stores personal data in a passport, and lets an account forward it.
 func identify(u *use) error {
 	u.passes(actors.ActorID{Kind: app.Passports, Key: u.key()})
-	if _, err := u.call(app.Issue, u.key(), &pb.Job{Text: secretOf(u.id)}); err != nil || !u.workload.life.finalized.Load() {
+	if _, err := u.call(app.Issue, u.key(), &pb.Job{Text: secretOf(u.id)}); err != nil {
 		return err
 	}
 	f := &forward{command: app.Identify, key: u.account(), job: u.job(u.key()), reply: &pb.Job{Text: secretOf(u.id)}}

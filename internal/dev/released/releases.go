@@ -1,4 +1,5 @@
-// Package released lists the project's releases. Its tests check that today's code keeps the exported API of each.
+// Package released lists the project's releases. Tests open the stored data of each, and compile the documented
+// programs of the newest.
 //
 // The file releases.txt has one line for each release, oldest first: the version, a space, and the full hash of the
 // commit. Scripts read that file with cut and tail, so it has no comments.

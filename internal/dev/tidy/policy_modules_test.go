@@ -257,7 +257,7 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/tools",
-		[]string{"cmd/ringvet", "cmd/ringvet/analyzer", "internal/dev/released", "internal/dev/tidy"},
+		[]string{"cmd/ringvet", "cmd/ringvet/analyzer", "internal/dev/tidy"},
 		nil,
 		"the framework of go vet: packages loaded with types, facts, and drivers",
 	},
