@@ -21,11 +21,11 @@ func decimal(text string) string { return leadingZeros.ReplaceAllString(unquote(
 func setInteger(v pflag.Value, text string) error {
 	text = strings.TrimPrefix(decimal(text), "+")
 	text = strings.TrimSuffix(text, ".0") // tools that write JSON add it; 1.000 may mean a thousand
-	err := v.Set(text)
-	if err == nil {
+	if v.Set(text) == nil {
 		return nil
 	}
-	if _, signed := strconv.ParseInt(text, 0, 64); signed == nil || errors.Is(err, strconv.ErrRange) {
+	// The errors of pflag don't tell the two cases apart.
+	if _, err := strconv.ParseInt(text, 0, 64); !errors.Is(err, strconv.ErrSyntax) {
 		return errors.New("out of range")
 	}
 	return errors.New("not a whole number")

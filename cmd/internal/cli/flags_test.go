@@ -71,6 +71,8 @@ func notations(home string) []notation {
 		{args: "--count|0x10", want: func(v *flagValues) { v.Count = 16 }},
 		{args: `--count|"1_000" `, want: func(v *flagValues) { v.Count = 1000 }},
 		{args: "--count|1.000", fails: "not a whole number"},
+		{args: "--count|99999999999999999999", fails: "out of range"},
+		{args: "--weight|-99999999999999999999", fails: "out of range"},
 		{args: "--weight|-1", fails: "out of range"},
 		{args: "--weight|5000000000", fails: "out of range"},
 		{args: "--split-size|0GiB", fails: "above 0; the default is 1024"},
