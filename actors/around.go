@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -10,20 +11,24 @@ import (
 // Call is the request that a function of [Around] wraps. Its [View] has the actor, its state and buckets, the caller and the
 // logger. It is valid until that function returns.
 type Call[S proto.Message] struct {
-	// State is the actor's state: before the handler, and once next has returned, after it. Only handlers should change it.
+	// State is the actor's state: before the handler, and once next has returned, after it. Changing it fails the turn.
 	View[S]
 
 	// Method is the name of the command or query.
 	Method string
 	// Query is set if the method only reads, and Internal if clients can't call it.
 	Query, Internal bool
-	// Request is the message that the handler gets. Assigning another one fails the turn, as does assigning State.
+	// Request is the request. The handler gets it as it is when next is called. Assigning another one fails the turn.
 	Request proto.Message
-	// From is the actor that has sent the request; see [Tx.From].
+	// From is the actor that has sent the request, or has asked the query; see [Tx.From].
 	From ActorID
 }
 
-// Next runs the handler of a [Call], within any later functions of [Around]. Call it at most once.
+// Next runs the handler of a [Call], within any later functions of [Around]. Call it at most once. The reply is a copy, which the
+// function may change.
+//
+// If the handler has to wait for an ask, next returns an error. That run has no effect and logs nothing more; the function
+// starts again when the answers have arrived.
 type Next func() (reply proto.Message, err error)
 
 // Around wraps all handlers of the behavior, for checks of the caller, validation and logging:
@@ -87,15 +92,40 @@ type wrapped struct {
 	handler Next
 }
 
+// aroundCommand lets only the handler change the state. A handler may keep its request in the state and return parts of the state,
+// so it shares no message with the functions.
 func aroundCommand[S, Req, Rep proto.Message](tx *Tx[S], m *Method, req Req, handle func(*Tx[S], Req) (Rep, error)) (proto.Message, error) {
+	a := tx.activation
+	known := a.last // the state at the start, and then as the handler has left it
+	encode := func() []byte {
+		if !tx.State.ProtoReflect().IsValid() {
+			return nil
+		}
+		encoded, _ := a.encoder(tx.State, known) // the commit reports a state that is nil or does not encode
+		return encoded
+	}
 	w := &wrapped{
 		method: m, request: req, from: tx.from, view: View[proto.Message]{actor: tx.actor, now: tx.now, read: tx.bucketReader()},
-		state:   func() proto.Message { return tx.State },
-		handler: func() (proto.Message, error) { return handle(tx, req) },
+		state: func() proto.Message { return tx.State },
+		handler: func() (proto.Message, error) {
+			if !bytes.Equal(encode(), known) {
+				return nil, errChangedState
+			}
+			rep, err := handle(tx, proto.CloneOf(req))
+			if err == nil {
+				known = encode()
+			}
+			return rep, err
+		},
 	}
-	return w.run(tx.activation.behavior.around)
+	rep, err := w.run(a.behavior.around)
+	if err == nil && !bytes.Equal(encode(), known) {
+		return nil, errChangedState
+	}
+	return rep, err
 }
 
+// aroundQuery leaves the check of the state to finishQuery.
 func aroundQuery[S, Req, Rep proto.Message](
 	v View[S], m *Method, from ActorID, req Req, handle func(View[S], Req) (Rep, error),
 ) (proto.Message, error) {
@@ -111,12 +141,15 @@ var (
 	errNextTwice = errors.New("the function of actors.Around has called next twice")
 	errNextNever = errors.New("the function of actors.Around has neither called next nor returned a reply or an error")
 	errReplaced  = errors.New("the function of actors.Around has assigned its call's Request or State, which the handler would not see")
+
+	errChangedState = errors.New("the function of actors.Around has changed the state, which only handlers may do; " +
+		"to hide a field, change the reply")
 )
 
 // run calls the first wrapper, whose next runs the others.
 func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
 	if len(wrappers) == 0 {
-		return w.handler()
+		return w.handle()
 	}
 	calls := 0
 	var innerErr error
@@ -128,6 +161,9 @@ func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
 		// If the function recovers from the handler's panic, the handler has still not finished.
 		innerErr = errors.New("a panic")
 		rep, innerErr = w.run(wrappers[1:])
+		if !w.isForwarded(rep) {
+			rep = proto.Clone(rep)
+		}
 		return rep, innerErr
 	})
 	want := w.method.Reply
@@ -147,4 +183,21 @@ func (w *wrapped) run(wrappers []wrapper) (proto.Message, error) {
 			rep.ProtoReflect().Descriptor().FullName(), want.Descriptor().FullName())
 	}
 	return rep, nil
+}
+
+// handle runs the handler. The runtime ends a handler with a panic if an ask must wait or an effect is impossible. A function that
+// recovers from panics would report that as a bug, so it gets an error instead. The turn ends with that error, whatever it returns.
+func (w *wrapped) handle() (_ proto.Message, err error) {
+	defer func() {
+		if aborted := w.view.read.aborted(); aborted != nil && recover() != nil {
+			err = aborted
+		}
+	}()
+	return w.handler()
+}
+
+// isForwarded reports whether a reply is the placeholder of Forward, which must keep its identity.
+func (w *wrapped) isForwarded(rep proto.Message) bool {
+	t := w.view.read.turn
+	return t != nil && t.effects != nil && rep == t.effects.forwarded
 }

@@ -173,5 +173,6 @@ func (t *turn) asksAreContended() bool {
 }
 
 func (t *turn) waitFor(missing *protocol.UnansweredError) {
+	t.activation.silenceLogger()
 	t.refuse(&Error{Code: CodeUnavailable, Message: missing.Error(), Err: missing})
 }

@@ -62,6 +62,14 @@ func (r *bucketReader) storeFailed(err error, format string, args ...any) {
 	panic(abort{r.err})
 }
 
+// aborted returns the error with which the runtime has ended the handler, or nil.
+func (r *bucketReader) aborted() error {
+	if r.turn != nil && r.turn.failed() {
+		return r.turn.effects.err
+	}
+	return r.err
+}
+
 // checkOpen panics if the turn or query has ended.
 func (r *bucketReader) checkOpen() {
 	if r.ended || (r.turn != nil && r.turn.ended) {

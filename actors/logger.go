@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"context"
 	"encoding/hex"
 	"log/slog"
 )
@@ -39,7 +40,38 @@ func (a *Activation) turnLogger() *slog.Logger {
 		if id := a.host.Request.Trace.GetTraceId(); len(id) > 0 {
 			attributes = append(attributes, "trace_id", hex.EncodeToString(id))
 		}
-		a.logger = a.host.Logger.With(attributes...)
+		a.logger = slog.New(turnLog{a.host.Logger.Handler(), new(bool)}).With(attributes...)
 	}
 	return a.logger
+}
+
+// silenceLogger drops the further lines of a run that must wait for its asks. A function of Around would log that wait as an error.
+func (a *Activation) silenceLogger() {
+	if a.logger == nil {
+		a.logger = silentLogger
+	} else if log, ok := a.logger.Handler().(turnLog); ok {
+		*log.silenced = true
+	}
+}
+
+// turnLog passes on the lines of one run of a handler, also from the loggers that it has derived, until that run is silenced.
+type turnLog struct {
+	slog.Handler
+
+	silenced *bool
+}
+
+// Enabled implements [slog.Handler].
+func (l turnLog) Enabled(ctx context.Context, level slog.Level) bool {
+	return !*l.silenced && l.Handler.Enabled(ctx, level)
+}
+
+// WithAttrs implements [slog.Handler].
+func (l turnLog) WithAttrs(attributes []slog.Attr) slog.Handler {
+	return turnLog{l.Handler.WithAttrs(attributes), l.silenced}
+}
+
+// WithGroup implements [slog.Handler].
+func (l turnLog) WithGroup(name string) slog.Handler {
+	return turnLog{l.Handler.WithGroup(name), l.silenced}
 }

@@ -241,7 +241,10 @@ type Call struct {
 	KeyAlias []byte `protobuf:"bytes,70,opt,name=key_alias,json=keyAlias,proto3" json:"key_alias,omitempty"`
 	// Makes the query a long poll. Commands and questions ignore it. With max_lag_ms, the call
 	// is refused with CODE_INVALID.
-	Follow        *Follow `protobuf:"bytes,90,opt,name=follow,proto3" json:"follow,omitempty"`
+	Follow *Follow `protobuf:"bytes,90,opt,name=follow,proto3" json:"follow,omitempty"`
+	// The actor whose turn waits for the answer. Ignored without cause.asked. Nodes of 0.7.0 neither send nor read it.
+	AskerKind     string `protobuf:"bytes,101,opt,name=asker_kind,json=askerKind,proto3" json:"asker_kind,omitempty"`
+	AskerKey      string `protobuf:"bytes,102,opt,name=asker_key,json=askerKey,proto3" json:"asker_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -428,6 +431,20 @@ func (x *Call) GetFollow() *Follow {
 		return x.Follow
 	}
 	return nil
+}
+
+func (x *Call) GetAskerKind() string {
+	if x != nil {
+		return x.AskerKind
+	}
+	return ""
+}
+
+func (x *Call) GetAskerKey() string {
+	if x != nil {
+		return x.AskerKey
+	}
+	return ""
 }
 
 // Follow asks the master to answer a query once its reply differs from the one that the caller
@@ -6301,7 +6318,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\x1a\x1cringmaster_transaction.proto\"\xc6\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\x1a\x1cringmaster_transaction.proto\"\x82\x06\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -6327,7 +6344,10 @@ const file_wire_proto_rawDesc = "" +
 	"\x06caller\x18\x13 \x01(\tR\x06caller\x120\n" +
 	"\x06claims\x18d \x01(\v2\x18.ringmaster.CallerClaimsR\x06claims\x12\x1b\n" +
 	"\tkey_alias\x18F \x01(\fR\bkeyAlias\x12*\n" +
-	"\x06follow\x18Z \x01(\v2\x12.ringmaster.FollowR\x06followJ\x04\b\b\x10\t\"9\n" +
+	"\x06follow\x18Z \x01(\v2\x12.ringmaster.FollowR\x06follow\x12\x1d\n" +
+	"\n" +
+	"asker_kind\x18e \x01(\tR\taskerKind\x12\x1b\n" +
+	"\tasker_key\x18f \x01(\tR\baskerKeyJ\x04\b\b\x10\t\"9\n" +
 	"\x06Follow\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\x12\x17\n" +
 	"\await_ms\x18\x02 \x01(\rR\x06waitMs\"\x92\x01\n" +

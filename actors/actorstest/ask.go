@@ -22,7 +22,7 @@ func (w *World) handleWithAsks(s *actorRecord, in *actors.Input) (actors.Effects
 				"the handler, so a cluster could never answer it; keep tx.Now out of requests", in.Method.Name, s.id, q.Kind, q.Method))
 		}
 		for _, q := range missing {
-			q.Reply = w.answerAsk(q)
+			q.Reply = w.answerAsk(s.id, q)
 		}
 		in.Answers = in.Answers.With(missing)
 	}
@@ -48,7 +48,7 @@ func (w *World) asksDifferLater(s *actorRecord, in actors.Input, asks []*protoco
 	return true
 }
 
-func (w *World) answerAsk(q *protocol.Ask) *messages.Reply {
+func (w *World) answerAsk(asker actors.ActorID, q *protocol.Ask) *messages.Reply {
 	if w.behaviors[q.Kind] == nil {
 		return refusal(messages.Code_CODE_NOT_FOUND, "an ask needs its receiver; give a behavior of kind %q to actorstest.New", q.Kind)
 	}
@@ -56,5 +56,5 @@ func (w *World) answerAsk(q *protocol.Ask) *messages.Reply {
 	if refused != nil {
 		return refused
 	}
-	return w.run(to, actors.Input{Method: m, Payload: q.Payload})
+	return w.run(to, actors.Input{Method: m, Payload: q.Payload, From: asker})
 }

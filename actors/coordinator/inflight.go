@@ -150,6 +150,8 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 		Caller:         c.GetCaller(),
 		Claims:         c.GetClaims(),
 		Follow:         c.GetFollow(),
+		AskerKind:      c.GetAskerKind(),
+		AskerKey:       c.GetAskerKey(),
 	}
 }
 

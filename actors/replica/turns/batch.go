@@ -32,6 +32,8 @@ type Request struct {
 	Delivery *messages.Delivery
 	// Atomic is the atomic send that the turn handles, or nil.
 	Atomic *messages.AtomicSend
+	// Asker is the actor that has asked the query. Unlike a sender, it gives the turn no place in a sequence.
+	Asker actors.ActorID
 	// Caller and Claims describe the client; see actors.Input.
 	Caller string
 	Claims *messages.CallerClaims

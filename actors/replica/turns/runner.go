@@ -242,7 +242,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 	}
 	in := actors.Input{
 		Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number,
-		From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired,
+		From: cmp.Or(t.From(), t.Asker), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired,
 	}
 	if a := t.Atomic; a != nil {
 		in.Atomic = a

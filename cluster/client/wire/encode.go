@@ -41,7 +41,7 @@ func AppendCall(buf []byte, c *messages.Call) ([]byte, error) {
 func ordinaryCall(c *messages.Call) bool {
 	return c != nil && c.Cause == nil && c.Question == nil && c.Trace == nil && c.Claims == nil && c.Follow == nil &&
 		!c.IdempotencyKey && !c.Delete && !c.Relay && c.Partition == 0 && c.MaxLagMs == 0 && c.MinIndex == 0 &&
-		c.Caller == "" && len(c.KeyAlias) == 0 &&
+		c.Caller == "" && len(c.KeyAlias) == 0 && c.AskerKind == "" && c.AskerKey == "" &&
 		len(c.ProtoReflect().GetUnknown()) == 0 && (c.Request == nil || len(c.Request.ProtoReflect().GetUnknown()) == 0) &&
 		utf8.ValidString(c.Kind) && utf8.ValidString(c.Key) && utf8.ValidString(c.Method)
 }

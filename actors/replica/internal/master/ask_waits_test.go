@@ -232,6 +232,8 @@ func TestQueryOfAnAskEndsBeforeItsCallersDeadline(t *testing.T) {
 		a.ask(client, 1)
 		want := getOf("b")
 		want.Payload, want.Cause, want.TimeoutMs = []byte{0}, askedCause, wantMs
+		asker := client.actor()
+		want.AskerKind, want.AskerKey = asker.Kind, asker.Key
 		if got := a.delivered[0]; !proto.Equal(got, want) {
 			t.Errorf("with %v left: got {%v}, want {%v}", left, got, want)
 		}

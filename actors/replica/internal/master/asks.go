@@ -73,6 +73,14 @@ const askTimeMax = 5 * time.Second
 
 var askedCause = &messages.Cause{Cause: &messages.Cause_Asked{Asked: true}}
 
+// askerOf returns the actor that has asked a query, or the zero ID. A client can't pose as one, because its calls have no cause.
+func askerOf(c *messages.Call) actors.ActorID {
+	if !c.GetCause().GetAsked() {
+		return actors.ActorID{}
+	}
+	return actors.ActorID{Kind: c.GetAskerKind(), Key: c.GetAskerKey()}
+}
+
 func (t *turn) sequence() (sequence, bool) {
 	return sequence{t.actor(), t.lane(guard.AskOrder)}, t.subjectTo(guard.AskOrder)
 }
@@ -128,6 +136,7 @@ func (w *askWait) submit(t *turn, q *protocol.Ask, trace *messages.TraceContext)
 	}
 	c := &messages.Call{
 		Kind: q.Kind, Key: q.Key, Method: q.Method, Payload: q.Payload, Query: true, Cause: askedCause,
+		AskerKind: t.actor().Kind, AskerKey: t.actor().Key,
 		TimeoutMs: uint32(t.askTime(env).Milliseconds()), Trace: trace,
 	}
 	w.plantedAskStale(c)

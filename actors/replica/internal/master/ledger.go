@@ -156,7 +156,7 @@ func (l *ledger) newTurn(req *call.Request) *turn {
 		transactionPart: transactionPart{patient: atomic.GetPatient(), inOrder: atomic.GetInOrder()},
 		Request: turns.Request{
 			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: atomic,
-			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
+			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(), Asker: askerOf(req.Call),
 			Erase: req.Call.GetDelete() && req.Call.GetMethod() == protocol.EraseMethod,
 		},
 	}

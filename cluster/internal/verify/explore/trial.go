@@ -175,7 +175,7 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 	s.Effects, err = handle(in)
 	for missing := protocol.Unanswered(err); missing != nil; missing = protocol.Unanswered(err) {
 		for _, q := range missing {
-			q.Reply = e.answerAsk(q)
+			q.Reply = e.answerAsk(id, q)
 			s.asked = append(s.asked, e.actor(actors.ActorID{Kind: q.Kind, Key: q.Key}))
 		}
 		in.Answers = in.Answers.With(missing)
@@ -201,10 +201,10 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 }
 
 // answerAsk runs the query of an ask.
-func (e *Explorer) answerAsk(q *protocol.Ask) *messages.Reply {
+func (e *Explorer) answerAsk(asker actors.ActorID, q *protocol.Ask) *messages.Reply {
 	to := e.actor(actors.ActorID{Kind: q.Kind, Key: q.Key})
 	m, _ := e.behaviors[q.Kind].Method(q.Method) // Ask has checked it
-	switch s := e.run(to.id, &to.state, actors.Input{Method: m, Payload: q.Payload, Now: e.now}); {
+	switch s := e.run(to.id, &to.state, actors.Input{Method: m, Payload: q.Payload, From: asker, Now: e.now}); {
 	case s.failed:
 		return &messages.Reply{Code: actors.CodeFailed}
 	case s.Rejection != nil:
