@@ -34,6 +34,8 @@ type connections struct {
 	// Each key of byConn has a waitingConnection in one of the lists, oldest first. fresh are those before their first request.
 	idle, fresh list.List
 	byConn      map[net.Conn]*list.Element
+	// serving has the connections of HTTP/1.1 with a request, as they were before it.
+	serving map[net.Conn]*waitingConnection
 	// shedding is set while the work of shedIdle is pending.
 	shedding bool
 }
@@ -53,7 +55,7 @@ func newConnections(cfg *Config) *connections {
 	return &connections{
 		idleMax:  func() int { return max(int(cfg.MemoryShare()*float64(cfg.Limits.IdleConnectionBytes/each)), 1) },
 		freshMax: max(cfg.Limits.RequestBytes/newConnectionShare/each, 1), grace: grace,
-		freshLeft: make(chan struct{}, 1), byConn: map[net.Conn]*list.Element{},
+		freshLeft: make(chan struct{}, 1), byConn: map[net.Conn]*list.Element{}, serving: map[net.Conn]*waitingConnection{},
 	}
 }
 
@@ -88,6 +90,12 @@ func (s *connections) stateChanged(conn net.Conn, state http.ConnState) {
 		s.byConn[conn] = s.fresh.PushBack(&waitingConnection{conn: conn, end: streams.CloseNow, accepted: time.Now()})
 	case http.StateIdle:
 		s.addIdle(&waitingConnection{conn: conn, end: streams.CloseNow, answered: time.Now()})
+	case http.StateActive:
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if c := s.remove(conn); c != nil {
+			s.serving[conn] = c
+		}
 	default:
 		s.Remove(conn)
 	}
@@ -138,19 +146,22 @@ func (s *connections) makeRoom() time.Duration {
 	return 0
 }
 
-// remove and evict need the mutex.
-func (s *connections) remove(conn net.Conn) {
+// remove returns the connection if it was waiting. It needs the mutex, as evict does.
+func (s *connections) remove(conn net.Conn) *waitingConnection {
 	e := s.byConn[conn]
 	if e == nil {
-		return
+		delete(s.serving, conn)
+		return nil
 	}
 	delete(s.byConn, conn)
-	if c, _ := e.Value.(*waitingConnection); c.accepted.IsZero() {
+	c, _ := e.Value.(*waitingConnection)
+	if c.accepted.IsZero() {
 		s.idle.Remove(e)
-		return
+		return c
 	}
 	s.fresh.Remove(e)
 	sched.Notify(s.freshLeft)
+	return c
 }
 
 func (s *connections) evict(c *waitingConnection) {

@@ -62,14 +62,21 @@ func (k *keepAlive) finish(ctx context.Context) {
 	}
 }
 
-// expectRequest reports whether a connection without a request has just opened, or has just had a response in HTTP/1.1.
+// expectRequest reports whether a connection has just opened, or has just had a response in HTTP/1.1.
 func (s *connections) expectRequest() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	recent := time.Now().Add(-busyWithin)
+	isRecent := func(c *waitingConnection) bool { return c.accepted.After(recent) || c.answered.After(recent) }
+	// The response to a request that began before the shutdown may not announce the end.
+	for _, c := range s.serving {
+		if isRecent(c) {
+			return true
+		}
+	}
 	for _, l := range []*list.List{&s.fresh, &s.idle} {
 		for e := l.Back(); e != nil; e = e.Prev() {
-			if c, _ := e.Value.(*waitingConnection); c.accepted.After(recent) || c.answered.After(recent) {
+			if c, _ := e.Value.(*waitingConnection); isRecent(c) {
 				return true
 			}
 		}
