@@ -356,7 +356,7 @@ func (a *Activation) unchanged() bool {
 
 func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
 	reply, err := a.encode(rep)
-	if err != nil && !(errors.Is(err, protocol.ErrTooDeep) && a.mayShowDeepState()) {
+	if err != nil && (!errors.Is(err, protocol.ErrTooDeep) || !a.mayShowDeepState()) {
 		return nil, failed(err, "%s of %s: the reply does not encode: %s", m.Name, a.id, plainText(err))
 	}
 	if limit := a.behavior.replyBytesMax; len(reply) > limit {

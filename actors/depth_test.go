@@ -41,7 +41,8 @@ func TestStateThatWasStoredTooDeepStillWorks(t *testing.T) {
 	if _, err := run(1); actors.CodeOf(err) != actors.CodeFailed || !strings.Contains(err.Error(), "actors.DepthMax") {
 		t.Errorf("a deeper state: %v", err)
 	}
-	if effects, err := run(0); err != nil || len(effects.State) != len(stored)+len("..changed") || len(effects.Reply) != len(effects.State) {
+	effects, err := run(0)
+	if err != nil || len(effects.State) != len(stored)+len("..changed") || len(effects.Reply) != len(effects.State) {
 		t.Errorf("a change at the same depth: a state of %d bytes after one of %d, %v", len(effects.State), len(stored), err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -75,7 +75,8 @@ func (s strain) state(size int) dossier {
 	if s.Zeros {
 		fill = "\x00"
 	}
-	d, text := s.part("state", size), strings.Repeat(fill, s.Text)
+	d := s.part("state", size)
+	text := strings.Repeat(fill, s.Text)
 	d.Name, d.Package, d.Syntax = &text, &text, &text
 	d.Dependency = []string{fmt.Sprint("s", s.ID)}
 	for i := 1; i < s.Tags; i++ {
@@ -194,7 +195,9 @@ func (l oversizeLog) Write(line []byte) (int, error) {
 
 func strainedConfig(t *testing.T) Config {
 	cfg := testConfig(t)
-	cfg.Behaviors, cfg.Partitions, cfg.Dir = strainedBehaviors(), 4, t.TempDir()
+	cfg.Behaviors = strainedBehaviors()
+	cfg.Partitions = 4
+	cfg.Dir = t.TempDir()
 	cfg.Logger = slog.New(slog.NewTextHandler(oversizeLog{t}, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	return cfg
 }
@@ -342,7 +345,7 @@ func TestLimitsCompose(t *testing.T) {
 	runInVirtualTime(t, "edges", func(t *testing.T) {
 		cfg := strainedConfig(t)
 		c := startStrained(t, cfg)
-		one, id := keysOf("{a}", 1), 0
+		id := 0
 		want := func(commits bool, s strain) {
 			t.Helper()
 			id++
@@ -353,7 +356,7 @@ func TestLimitsCompose(t *testing.T) {
 		}
 		// The index entries of this transaction don't fit into one log entry.
 		want(true, strain{Keys: keysOf("{a}", 6), Tags: 100, Text: 513})
-		want(false, strain{Keys: one, Tags: 100, Text: 513, State: 10 << 20})
+		want(false, strain{Keys: keysOf("{a}", 1), Tags: 100, Text: 513, State: 10 << 20})
 		want(false, strain{Keys: keysOf("{a}", 2), Tags: 100, Text: 513, Zeros: true, Reply: 7 << 20, Forward: true})
 		want(true, strain{Keys: keysOf("{a}", 6), Delete: true})
 		for _, part := range []string{"state", "entry", "send", "timer", "task", "event", "reply"} {
@@ -428,8 +431,12 @@ func appendOversized(t *testing.T, store *storage.Store, partition, laterTerm ui
 		key := rows.IndexEntryKey("dossier", fmt.Appendf(nil, "%2000d", i))
 		e.Indexes = append(e.Indexes, &messages.IndexChange{Operation: messages.IndexOperation_INDEX_OPERATION_DELETE, Key: key})
 	}
+	entry := rows.EncodeLogEntry(e.GetTerm(), 0, rows.PutMessage(nil, e).Value)
+	// Raft's HardState has the term in field 1, and the commit index in field 3.
+	hardState := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), e.GetTerm())
+	hardState = protowire.AppendVarint(protowire.AppendTag(hardState, 3, protowire.VarintType), log.Commit)
 	return []rows.Op{
-		{Kind: rows.Put, Key: rows.LogKey(log.Partition, log.Last+1), Value: rows.EncodeLogEntry(e.GetTerm(), 0, rows.PutMessage(nil, e).Value)},
-		rows.PutMessage(rows.MetaKey(log.Partition, rows.MetaHardState), &raftpb.HardState{Term: &e.Term, Commit: &log.Commit}),
+		{Kind: rows.Put, Key: rows.LogKey(log.Partition, log.Last+1), Value: entry},
+		{Kind: rows.Put, Key: rows.MetaKey(log.Partition, rows.MetaHardState), Value: hardState},
 	}
 }

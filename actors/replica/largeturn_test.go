@@ -60,6 +60,12 @@ func TestTurnsAreNotLargerThanALinkCarries(t *testing.T) {
 	if got := askMaster(g, call("small", 10)); got.GetCode() != messages.Code_CODE_OK {
 		t.Errorf("another actor of the partition: %v", got)
 	}
+	read := askMaster(g, &messages.Call{Kind: "blob", Key: "largest", Question: &messages.Question{
+		Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "blob", Key: "largest"}},
+	}})
+	if len(read.GetPayload()) < actors.TurnBytesMax-16 {
+		t.Errorf("a read of the largest state has %d bytes: %s", len(read.GetPayload()), read.GetMessage())
+	}
 	g.move("A", "B", "D")
 	g.arrived()
 	row, err := g.nodes["D"].host.replicas[groupPartition].state.Partitions()[0].Actor(actors.ActorID{Kind: "blob", Key: "largest"})

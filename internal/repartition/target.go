@@ -97,6 +97,11 @@ func edit[M proto.Message](data []byte, change func(M)) ([]byte, error) {
 }
 
 func (t *target) add(row *messages.Row) error {
+	if len(row.GetValue()) >= rows.LoneRowBytes {
+		if err := t.flush(); err != nil {
+			return err
+		}
+	}
 	t.buffer = append(t.buffer, row)
 	t.bytes += len(row.GetKey()) + len(row.GetValue()) + rowOverhead
 	if t.bytes < t.chunkBytes {

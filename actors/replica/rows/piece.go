@@ -16,6 +16,8 @@ const (
 	rowsInPiece = 16384
 	// rowCost allows for a row's tags and lengths in an encoded piece.
 	rowCost = 16
+	// LoneRowBytes is the size from which a row starts a new piece. Behind other rows, it might not fit into a message.
+	LoneRowBytes = 8 << 20
 )
 
 // ReadPiece reads about limit bytes of rows, starting at from, and returns them with relative
@@ -46,7 +48,7 @@ func CutPartition(key []byte) (partition uint64, relative []byte) {
 func readPiece(s Snapshot, from, to []byte, limit, skip int) (piece []*messages.Row, size int, next []byte, err error) {
 	var arena Arena
 	err = s.Scan(from, to, func(key, value []byte) error {
-		if size >= limit || len(piece) == rowsInPiece {
+		if size >= limit || len(piece) == rowsInPiece || (len(piece) > 0 && len(value) >= LoneRowBytes) {
 			next = bytes.Clone(key)
 			return ErrStop
 		}

@@ -60,7 +60,8 @@ func (a *ResultAccount) Close() {
 
 // Room returns how many bytes of results may start now. It is not positive if the memory is full.
 func (a *ResultAccount) Room() int {
-	limit, total := a.memory.Limit(), int(a.memory.total.Load())
+	limit := a.memory.Limit()
+	total := int(a.memory.total.Load())
 	if total < limit || total >= 2*limit {
 		return limit - total
 	}
@@ -96,7 +97,8 @@ func (b *Batch) keepResult(t *Turn, cost *Cost) bool {
 	if cost == nil || b.Results == nil {
 		return true
 	}
-	bytes, recent := t.Bytes(), cost.resultBytes.Load()
+	bytes := t.Bytes()
+	recent := cost.resultBytes.Load()
 	if bytes >= largeResult || recent >= largeResult {
 		cost.resultBytes.Store(max(int64(bytes), recent-recent/resultDecay))
 	}

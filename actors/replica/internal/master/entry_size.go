@@ -42,7 +42,8 @@ type turnSize struct {
 // activation has seen the effects of a refused turn, and must be released.
 func (rn *runner) refuseOversized(a *activation, t *turn, done *turns.Turn) *messages.Reply {
 	t.size = turnSize{}
-	if !done.Ran || done.Err != nil || done.Panic != nil || t.read != nil {
+	succeeded := done.Ran && done.Err == nil && done.Panic == nil
+	if !succeeded || t.read != nil {
 		return nil
 	}
 	e := &done.Effects

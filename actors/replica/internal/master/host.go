@@ -37,7 +37,9 @@ func NewHost(node *shared.Node) *Host {
 }
 
 // OnLoop returns the host of a further loop.
-func (h *Host) OnLoop(node *shared.Node) *Host { return newHost(node, h.Tasks, h.Turns.Costs, h.Turns.Results) }
+func (h *Host) OnLoop(node *shared.Node) *Host {
+	return newHost(node, h.Tasks, h.Turns.Costs, h.Turns.Results)
+}
 
 func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs, results *turns.ResultMemory) *Host {
 	cfg, p := &node.Cfg, programs{node}

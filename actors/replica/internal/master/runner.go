@@ -134,7 +134,10 @@ func (rn *runner) start(a *activation) {
 		rn.active.markIdle(a)
 		return
 	}
-	if a.needsBytes > 0 || rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
+	if a.needsBytes > 0 {
+		return // startBehindResults calls start again
+	}
+	if rn.awaitsTasks(a) || (!a.warm && rn.awaitsState(a)) {
 		return
 	}
 	if len(a.readLocks) > 0 && a.frontQueries() == 0 {

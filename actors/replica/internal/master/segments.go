@@ -29,7 +29,8 @@ import (
 // segments: it takes the steps for each actor, and stores their answers. This master stores only that of the segment's first turn.
 // Nobody can ask for the others, because their senders are decided in the same entry.
 
-// heldBytesMax limits the held turns of a segment, with their changes of indexes. Together with the last turn, they must fit into one entry.
+// heldBytesMax limits the held turns of a segment, with their changes of indexes. Together with the last turn, they must fit
+// into one entry.
 const heldBytesMax = 512 << 10
 
 // hold takes step 1 for a prepared turn. It returns false if the segment ends with that turn.

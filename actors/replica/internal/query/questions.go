@@ -11,16 +11,19 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// answerBytesMax leaves room for what describes the largest state, entry or event that a turn can write.
+const answerBytesMax = actors.TurnBytesMax + 512<<10
+
 // Encode returns the reply with an answer that shows the state at an index.
 func Encode(answer proto.Message, index uint64) *messages.Reply {
 	payload, err := proto.Marshal(answer)
 	if err != nil {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf("encode %T: %v", answer, err)}
 	}
-	if len(payload) > actors.TurnBytesMax {
+	if len(payload) > answerBytesMax {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 			"the answer has %d bytes, more than the %d that nodes can transfer; request less, or read the actor with one of its queries",
-			len(payload), actors.TurnBytesMax)}
+			len(payload), answerBytesMax)}
 	}
 	return &messages.Reply{Code: messages.Code_CODE_OK, Payload: payload, Index: index}
 }

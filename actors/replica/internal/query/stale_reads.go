@@ -179,7 +179,8 @@ func (r *Reader) Work() {
 	}
 	waiting := s.waiting
 	s.waiting = nil
-	ask, room := false, r.readers.results.Room()
+	ask := false
+	room := r.readers.results.Room()
 	for _, rd := range waiting {
 		switch {
 		case r.state.PartitionOf(rd.req) == nil || r.state.WaitsForRestore() != "": // the replica may have lagged behind a restore
