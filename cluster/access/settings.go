@@ -55,7 +55,8 @@ func (g *Grant) fields(more fields) fields {
 
 func (t *Token) fields() fields {
 	return t.Grant.fields(fields{
-		"/name": &t.Name, "/hash": (*hexHash)(&t.Hash), expiresField: &t.Expires.Time, revokedField: &t.Revoked, ticketKeyField: &t.TicketKey,
+		"/name": &t.Name, "/hash": (*hexHash)(&t.Hash),
+		expiresField: &t.Expires.Time, revokedField: &t.Revoked, ticketKeyField: &t.TicketKey,
 	})
 }
 

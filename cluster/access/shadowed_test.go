@@ -36,7 +36,7 @@ func TestRuleThatCanNeverApply(t *testing.T) {
 	allUsers := "      - {role: user, kinds: [cart], keys: ['{sub}']}\n"
 	sre := "oidc:\n" + issuerEntry + "      - {value: sre, role: admin}\n"
 	for _, test := range []struct{ first, added, want string }{
-		{"certificates:\n  - {name: intern, role: admin}\n", "  - {name: intern, role: viewer}\n", "line 4: the rule for certificate intern"},
+		{"certificates:\n  - {name: intern, role: admin}\n", "  - {name: intern, role: viewer}\n", "line 4: the rule for certificate"},
 		{"certificates:\n  - {name: '0A:1B', role: admin}\n", "  - {name: '0xa1b', role: viewer}\n", "line 4: the rule for certificate"},
 		{"certificates:\n  - {name: intern, revoked: true}\n", "  - {name: intern, role: viewer}\n", "the entry in line 3"},
 		{"tokens:\n" + token("a", "a", "role: admin"), token("b", "a", "role: viewer"), "line 4: the hash of token b"},
@@ -77,7 +77,7 @@ func TestCertificateWithSeveralRules(t *testing.T) {
 		{"role: admin", "revoked: true", "none"},
 	} {
 		for _, name := range []string{"intern@example.com", "0A:1B"} {
-			m := members(t, 1, fmt.Sprintf("certificates:\n  - {name: intern, %s}\n  - {name: '%s', %s}\n", test.first, name, test.second))[0]
+			m := members(t, 1, internRule(test.first)+fmt.Sprintf("  - {name: '%s', %s}\n", name, test.second))[0]
 			if got := m.internRights(); got != test.want {
 				t.Errorf("%s, and %s for %s: got %s, want %s", test.first, test.second, name, got, test.want)
 			}

@@ -153,7 +153,8 @@ func TestGracePeriodCoversEverySpelling(t *testing.T) {
 		"900000ms": 900, "900000000µs": 900, "900000000001ns": 901, "010m1s": 601, "400d": 34560000, "0": 0, "0.0": 0,
 	} {
 		for name, want := range map[string]int64{
-			"RINGMASTER_STOP_WAIT": seconds + 30, "RINGMASTER_TASK_HANDOVER": max(seconds, 30), "RINGMASTER_DRAIN_TIMEOUT": max(seconds, 30),
+			"RINGMASTER_STOP_WAIT": seconds + 30, "RINGMASTER_TASK_HANDOVER": max(seconds, 30),
+			"RINGMASTER_DRAIN_TIMEOUT": max(seconds, 30),
 		} {
 			values := map[string]any{"stopWaitSeconds": 0, "taskHandoverSeconds": 0, "env": map[string]any{name: text}}
 			if got := *statefulSet(t, render(t, values)).Spec.Template.Spec.TerminationGracePeriodSeconds; got != want+60 {

@@ -8,13 +8,15 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// SyncRoutes returns the handlers that make all nodes catch up with a change of access, for api.Config.Routes. share is nil without
-// access rules.
+// SyncRoutes returns the handlers that make all nodes catch up with a change of access, and that carry revocations through backups,
+// for api.Config.Routes. share is nil without access rules.
 func SyncRoutes(t *TLS, share *Share, watch *CertificateWatch) map[string]http.Handler {
 	return map[string]http.Handler{
-		"POST " + apitypes.SyncAccessPath:         needing("access file", share != nil, func(ctx context.Context) any { return share.Sync(ctx) }),
+		"POST " + apitypes.SyncAccessPath: needing("access file", share != nil, func(ctx context.Context) any { return share.Sync(ctx) }),
+
 		"GET " + apitypes.BackupRevocationsPath:   http.HandlerFunc(share.serveRevocations),
 		"POST " + apitypes.RestoreRevocationsPath: http.HandlerFunc(share.serveRestoredRevocations),
+
 		"POST " + apitypes.SyncCertificatesPath: needing("certificates", t.Secure(), func(ctx context.Context) any {
 			return watch.Sync(ctx)
 		}),

@@ -112,7 +112,8 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 // adopt merges the file in a request. An administrator may have been revoked on members that this node has not heard from, and must
 // not leave new credentials behind. So a client can grant rights only after a majority has confirmed its own.
 func (a *Access) adopt(ctx context.Context, text []byte) *httpio.Problem {
-	client, policy := a.Callers.Of(ctx), a.Callers.Policy
+	client := a.Callers.Of(ctx)
+	policy := a.Callers.Policy
 	hasMajority := true
 	if a.Rules != nil && !client.Node && isShared(text) {
 		hasMajority = a.Rules.Refresh(ctx)
