@@ -228,6 +228,9 @@ func (w *World) attemptEnded(k *Task, reply []byte, err error) {
 	k.LastError = attempt.Failure(err)
 	if policy := w.policyOf(k); policy.Retries(k.failures, err) {
 		k.RetryAt = w.now.Add(max(policy.Delay(k.failures, w.rand.Uint64()), attempt.RetryAfter(err)))
+		if w.keepsFailing(k) {
+			w.checkAtEnd()
+		}
 		return
 	}
 	w.t.Logf("the task %s failed: %v", k, err)

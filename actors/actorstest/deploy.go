@@ -18,6 +18,7 @@ func (w *World) Deploy(behaviors ...*actors.Behavior) {
 	w.t.Helper()
 	w.install("Deploy", behaviors)
 	w.Restart()
+	w.changes++
 	w.lastAction = w.now
 }
 
@@ -43,6 +44,7 @@ func (w *World) install(caller string, behaviors []*actors.Behavior) {
 			}
 			s.behavior = b
 			s.declare(schedules[s.id.Key])
+			w.forgetChangedTimers(s)
 		}
 	}
 }

@@ -76,6 +76,8 @@ func (w *World) removeActor(id actors.ActorID, erase bool) error {
 	s.version = 0
 	s.shelf = memoryBuckets{}
 	s.live = nil
+	w.forgetChangedTimers(s)
+	w.discardFailing(id)
 	return nil
 }
 

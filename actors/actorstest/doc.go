@@ -44,6 +44,15 @@
 //     New must be given the behaviors of all receivers. [actors.ReadTogether] reads one moment.
 //  8. Members join, broadcast and leave; see [World.Join].
 //
+// # Failing work
+//
+// Like a cluster, a World keeps any other send, topic message, timer or task result whose handler has failed eight
+// times, and tries it again after each change. If it still fails at the end of the test, the test fails. A test that
+// causes this on purpose ends the work with [World.DeleteActor], or a send with [World.Reject].
+//
+// A parked run, and a task or compensation that is retried without a limit and has failed eight times, also fail the
+// test at its end, unless the test has seen them: through a query of the run, or through [World.Tasks].
+//
 // # What is missing
 //
 // Outside of Explore, nothing fails on its own. There are no network errors, no failovers and no calls
@@ -51,9 +60,6 @@
 // simulated clusters. Turns never overlap and are never slow, so time limits, idle times and back-off
 // do not apply. Neither do the limits of [actors.Limit] and [actors.LimitBy]. Transactions never conflict,
 // so their handlers run once.
-//
-// There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
-// World discards such failing work after eight failures, with a line in the test's log.
 //
 // Time starts at [Start], and only [World.Advance], [World.Downtime], waiting, and the retries and
 // timeouts of tasks change it. Random numbers come from a fixed seed, so a test has the same result

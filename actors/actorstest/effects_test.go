@@ -290,8 +290,8 @@ func TestFailingTimers(t *testing.T) {
 	}
 	b.toy.job = func(toyTx) { runs++ }
 	b.Advance(second)
-	if runs != 9 {
-		t.Errorf("ran %d times, want once more", runs)
+	if runs != 10 {
+		t.Errorf("ran %d times, want once for the kept firing and once for the next", runs)
 	}
 }
 
@@ -334,6 +334,7 @@ func TestFailingResultCommands(t *testing.T) {
 	if len(b.Tasks()) != 0 {
 		t.Errorf("left: %v", b.Tasks())
 	}
+	_ = b.DeleteActor(t.Context(), id("a"))
 }
 
 func TestBank(t *testing.T) {

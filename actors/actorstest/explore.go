@@ -106,6 +106,7 @@ func (e *explorer) try(t *testing.T, faults []fault) *trial {
 	}()
 	e.scenario(t, w)
 	returned = true
+	w.requireNoFailingWork()
 	for _, f := range faults {
 		if w.trial.byID[f.step] == nil && !t.Failed() {
 			t.Errorf("actorstest.Explore: this time, %s did not reach step %q; "+

@@ -73,7 +73,7 @@ func (w *World) step() bool {
 		w.runCallback()
 		return true
 	}
-	return false
+	return w.retryFailing()
 }
 
 // passTime lets time pass until something is due, and reports false if nothing will ever be due.
@@ -85,6 +85,7 @@ func (w *World) passTime(refresh bool) bool {
 	}
 	if ok {
 		w.now = due
+		w.changes++
 		w.expireAttempts()
 	}
 	return ok

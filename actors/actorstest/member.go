@@ -127,6 +127,10 @@ func (a *actorRecord) broadcast(b *messages.Broadcast) {
 func (w *World) runDepartures(id actors.ActorID) {
 	own := func(s *Send) bool { return s.From == id && s.To == id }
 	for slices.ContainsFunc(w.sends, func(s *Send) bool { return own(s) && s.Method == protocol.AfterDeparturesMethod }) {
-		_ = w.deliver(w.sends[slices.IndexFunc(w.sends, own)]) // a send that keeps failing is logged, and ends
+		next := first(w.sends, own)
+		if next.keepsFailing() {
+			return
+		}
+		_ = w.deliver(next) // a failure is retried
 	}
 }

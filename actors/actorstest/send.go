@@ -37,7 +37,10 @@ type Send struct {
 	rejection *messages.Rejection
 	// heldUntil is zero unless Explore delays the send.
 	heldUntil time.Time
-	world     *World
+	// reason is the newest error of the receiver, and triedAt the value of World.changes after it.
+	reason  string
+	triedAt uint64
+	world   *World
 }
 
 // Decode reads the message.
@@ -109,7 +112,8 @@ func (w *World) nextSend() *Send {
 			continue
 		}
 		behind[p] = true
-		if !s.heldUntil.After(w.now) && (next == nil || s.Failures < next.Failures) {
+		waits := s.heldUntil.After(w.now) || (s.keepsFailing() && s.triedAt == w.changes)
+		if !waits && (next == nil || s.Failures < next.Failures) {
 			next = s
 		}
 	}
@@ -130,9 +134,13 @@ func (w *World) deliver(s *Send) error {
 		w.rejected(s, reply.GetRejection())
 	default:
 		s.Failures++
-		if s.Failures >= failuresMax {
-			w.t.Logf("%s failed %d times and ends as rejected: %s", s, s.Failures, reply.GetMessage())
-			w.rejected(s, actors.ToReply(actors.Reject("failed", "%s", reply.GetMessage())).GetRejection())
+		s.reason, s.triedAt = reply.GetMessage(), w.changes
+		if s.keepsFailing() && s.endsByItself() {
+			w.t.Logf("%s failed %d times and ends as rejected: %s", s, s.Failures, s.reason)
+			w.rejected(s, failedRejection(s.reason))
+		} else if s.Failures == failuresMax {
+			w.t.Logf("%s keeps failing: %s", s, s.reason)
+			w.checkAtEnd()
 		}
 	}
 	return actors.FromReply(reply)
@@ -169,12 +177,16 @@ func (w *World) remove(s *Send) {
 }
 
 // Settle delivers all sends, and the sends that they cause, until only sends to kinds that
-// New was not given are left. Time does not pass, and tasks do not run. Settle fails the test
-// if the sends do not end.
+// New was not given are left, and those that keep failing. Time does not pass, and tasks do not run.
+// Settle fails the test if the sends do not end.
 func (w *World) Settle() {
 	w.t.Helper()
+	w.changes++ // the test may have repaired something that a handler uses
 	for n := 0; ; n++ {
 		d, ok := w.Deliver()
+		if !ok && w.retryFailing() {
+			continue
+		}
 		if !ok {
 			return
 		}

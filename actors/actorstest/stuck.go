@@ -102,24 +102,35 @@ func (w *World) awaited(id actors.ActorID) []actors.ActorID {
 func (w *World) problemOf(id actors.ActorID) string {
 	info := w.openRun(id)
 	if p := info.GetParked(); p != nil && w.now.Sub(w.lastAction) >= parkedMax && (w.trial != nil || !w.awaitsDeadline(id)) {
-		place := ""
-		if p.GetStep() != "" {
-			place = fmt.Sprintf(" at step %q", p.GetStep())
-		}
-		return fmt.Sprintf("%s is parked%s (%s): %s", id, place, p.GetCode(), p.GetReason())
+		return parkedText(id, p)
 	}
 	for _, step := range info.GetWaiting() {
 		if step.GetAttempts() >= attemptsMax {
-			return fmt.Sprintf("step %q of %s has failed %d times: %s",
-				step.GetName(), id, step.GetAttempts(), step.GetFailure().GetMessage())
+			return failedStepText(id, step)
 		}
 	}
 	for _, k := range w.tasks {
 		if k.Attempts >= attemptsMax && w.worksFor(k, id) {
-			return fmt.Sprintf("the task %s has failed %d times: %s", k, k.Attempts, k.LastError.GetMessage())
+			return failedTaskText(k)
 		}
 	}
 	return ""
+}
+
+func parkedText(run actors.ActorID, p *runpb.Parked) string {
+	place := ""
+	if p.GetStep() != "" {
+		place = fmt.Sprintf(" at step %q", p.GetStep())
+	}
+	return fmt.Sprintf("%s is parked%s (%s): %s", run, place, p.GetCode(), p.GetReason())
+}
+
+func failedStepText(run actors.ActorID, step *runpb.Step) string {
+	return fmt.Sprintf("step %q of %s has failed %d times: %s", step.GetName(), run, step.GetAttempts(), step.GetFailure().GetMessage())
+}
+
+func failedTaskText(k *Task) string {
+	return fmt.Sprintf("the task %s has failed %d times: %s", k, k.Attempts, k.LastError.GetMessage())
 }
 
 // expectsInput reports whether a run has a timer, a task or a send that the World will deliver.
@@ -145,6 +156,7 @@ func (w *World) waitingText(id actors.ActorID) string {
 // failWait fails the test with the timelines of the runs.
 func (w *World) failWait(runs []actors.ActorID, problem string) {
 	w.t.Helper()
+	w.judged = true
 	lines := []string{problem}
 	if w.trial == nil { // Explore prints them after any failure
 		for _, id := range runs {

@@ -35,9 +35,11 @@ func TestOnlyAnUnconditionalResetPassesABrokenUpgrade(t *testing.T) {
 			}
 		}
 		wantNotices("")
+		b.Reject(b.Sent()[0])
 	}
 	b.in("other", func(tx toyTx) { vanish.Send(tx, "child", nil) })
 	wantNotices("")
+	b.Reject(b.Sent()[0])
 
 	b.in("a", func(tx toyTx) { vanish.Send(tx, "child", nil) })
 	wantNotices("child CHANGE_GONE deleted")

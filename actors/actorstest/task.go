@@ -39,6 +39,8 @@ type Task struct {
 	// fault is what Explore does to the next attempt, and late a result that Explore delays until RetryAt.
 	fault fault
 	late  *result
+	// seen is set once the test has got the task, or knows that it keeps failing.
+	seen bool
 }
 
 // info describes the task and its newest attempt to handlers.
@@ -56,12 +58,21 @@ func (t *Task) Decode(into proto.Message) error { return proto.Unmarshal(t.Paylo
 func (t *Task) String() string { return fmt.Sprintf("%s %s", t.Actor, t.Name) }
 
 // Tasks returns the pending tasks, oldest first.
-func (w *World) Tasks() []*Task { return slices.Clone(w.tasks) }
+func (w *World) Tasks() []*Task {
+	for _, k := range w.tasks {
+		k.seen = true
+	}
+	return slices.Clone(w.tasks)
+}
 
 // changeTasks applies the cancellations and stops of a turn, and then adds its tasks.
 func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
+	cancels := func(k *Task) bool {
+		return k.Actor == id && (e.Erased || slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label}))
+	}
+	w.failing = slices.DeleteFunc(w.failing, func(work *failingWork) bool { return work.task != nil && cancels(work.task) })
 	w.tasks = slices.DeleteFunc(w.tasks, func(k *Task) bool {
-		canceled := k.Actor == id && (e.Erased || slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label}))
+		canceled := cancels(k)
 		if canceled && k.running != nil {
 			k.running.cancel(nil)
 		}
@@ -123,22 +134,17 @@ func (w *World) isPending(k *Task) bool {
 	return false
 }
 
-// end gives a task's result or failure to its actor, as a command. If that command keeps failing, end
-// discards the result. A node would keep the result for an operator.
+// end gives a task's result or failure to its actor, as a command.
 func (w *World) end(k *Task, method string, payload []byte, failure *messages.Rejection) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(other *Task) bool { return other == k })
 	if method == "" {
 		return
 	}
-	for range failuresMax {
+	w.attempt(&failingWork{actor: k.Actor, task: k, what: "the result of the task " + k.String(), try: func() *messages.Reply {
 		s, m, r := w.method(k.Actor, method)
 		if r == nil {
 			r = w.run(s, actors.Input{Method: m, Payload: payload, Task: k.info(), Failure: failure})
 		}
-		if isDurable(r) {
-			return
-		}
-		w.t.Logf("the command that takes the result of the task %s failed: %s", k, r.GetMessage())
-	}
-	w.t.Logf("the result of the task %s is discarded; a cluster would keep it for 'ringmaster failing'", k)
+		return r
+	}})
 }

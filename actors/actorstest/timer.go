@@ -2,6 +2,7 @@ package actorstest
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -66,7 +67,12 @@ func (w *World) Advance(d time.Duration) {
 // advanceTo lets time pass until then, and fires the timers on the way.
 func (w *World) advanceTo(end time.Time) {
 	w.t.Helper()
+	w.retryTimers()
 	w.fireUntil(end, true)
+	if w.now.Before(end) {
+		w.now = end
+		w.retryTimers()
+	}
 	w.now = end
 	w.expireAttempts()
 }
@@ -77,9 +83,19 @@ func (w *World) Downtime(d time.Duration) {
 	w.t.Helper()
 	w.now = w.now.Add(d)
 	w.fireUntil(w.now, false)
+	w.retryTimers()
 	w.expireAttempts()
 	for w.callbackDue(w.now) {
 		w.runCallback()
+	}
+}
+
+// retryTimers tries failing work again. A periodic timer that recovers may have missed times.
+func (w *World) retryTimers() {
+	w.t.Helper()
+	w.changes++
+	if w.retryFailing() {
+		w.fireUntil(w.now, false)
 	}
 }
 
@@ -104,12 +120,15 @@ func (w *World) fireUntil(end time.Time, onTime bool) {
 	}
 }
 
-// earliest returns the timer that is due next, of all actors.
+// earliest returns the timer that is due next, of all actors. It skips those that keep failing.
 func (w *World) earliest() (*actorRecord, *messages.TimerChange) {
 	var of *actorRecord
 	var next *messages.TimerChange
 	for _, s := range w.subjects {
 		for _, c := range s.stored.Timers {
+			if w.isFailing(c) {
+				continue
+			}
 			if next == nil || cmp.Or(cmp.Compare(c.GetTimer().GetDue(), next.GetTimer().GetDue()), compareActors(s, of)) < 0 {
 				of, next = s, c
 			}
@@ -118,31 +137,20 @@ func (w *World) earliest() (*actorRecord, *messages.TimerChange) {
 	return of, next
 }
 
-// fire runs a timer's handler. It retries a handler that fails, without pauses, and then discards
-// the firing. A node would keep it for an operator.
+// fire runs a timer's handler.
 func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 	fired := &messages.Fired{Name: c.GetName(), Due: c.GetTimer().GetDue()}
-	for failures := 0; ; failures++ {
-		fired.GiveUp = failures >= failuresMax
+	what := fmt.Sprintf("the timer for %s of %s", c.GetTimer().GetMethod(), s.id)
+	w.attempt(&failingWork{actor: s.id, timer: c, what: what, try: func() *messages.Reply {
 		_, m, reply := w.method(s.id, c.GetTimer().GetMethod())
-		if reply == nil || fired.GetGiveUp() || protocol.IsExpiry(c) {
+		if reply == nil || protocol.IsExpiry(c) {
 			reply = w.run(s, actors.Input{Method: m, Payload: w.payloadOf(s, c), Fired: fired})
 		}
-		if isDurable(reply) {
-			if c.GetName() == protocol.PresenceTimer {
-				w.runDepartures(s.id)
-			}
-			if fired.GetGiveUp() {
-				w.t.Logf("timer %q of %s is discarded; a cluster would keep it for 'ringmaster failing'", c.GetName(), s.id)
-			}
-			return
+		if isDurable(reply) && c.GetName() == protocol.PresenceTimer {
+			w.runDepartures(s.id)
 		}
-		if fired.GetGiveUp() {
-			w.t.Fatalf("actorstest: the firing of timer %q of %s cannot be dropped: %s", c.GetName(), s.id, reply.GetMessage())
-			return
-		}
-		w.t.Logf("timer %q of %s failed: %s", c.GetName(), s.id, reply.GetMessage())
-	}
+		return reply
+	}})
 }
 
 // setTimers applies changes to the stored timers, which are sorted by name.

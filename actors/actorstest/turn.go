@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// failuresMax is how often a World tries the handler of a send, a timer or a task's result; the
+// failuresMax is how often in a row a World tries the handler of a send, a timer or a task's result; the
 // default of replica.Limits.SendFailures.
 const failuresMax = 8
 
@@ -42,6 +42,9 @@ func (w *World) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, erro
 	}
 	if inv.Query && inv.Live != nil {
 		return w.awaitChange(ctx, inv)
+	}
+	if inv.Query {
+		w.noteRead(inv.Actor)
 	}
 	reply := w.invoke(ctx, inv)
 	if err := actors.FromReply(reply); err != nil {
@@ -138,6 +141,12 @@ func (w *World) runAs(s *actorRecord, in actors.Input, isReport bool) *messages.
 	reply.Origin = turns[len(turns)-1].origin
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
+	}
+	if in.Method == nil || !in.Method.Query {
+		w.changes++
+	}
+	if !w.checksAtEnd && w.stuckRun(s.id) != "" {
+		w.checkAtEnd()
 	}
 	for _, t := range turns {
 		if w.explores(t) {
@@ -248,6 +257,7 @@ func (a *actorRecord) store(e actors.Effects) {
 // apply applies the effects of a turn.
 func (w *World) apply(s *actorRecord, e actors.Effects) {
 	s.store(e)
+	w.forgetChangedTimers(s)
 	if s.live != nil {
 		s.live.Taken()
 	}

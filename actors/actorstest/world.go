@@ -56,6 +56,12 @@ type World struct {
 	lastAction time.Time
 	// trial is nil unless the World belongs to Explore.
 	trial *trial
+
+	failing []*failingWork
+	// changes counts the events after which failing work may succeed.
+	changes uint64
+	// checksAtEnd is set once the end of the test will look for failing work, and judged once that is no longer needed.
+	checksAtEnd, judged bool
 }
 
 // actorRecord is one actor: its stored data, and its activation while it is in memory.
@@ -72,6 +78,8 @@ type actorRecord struct {
 	failures    failures
 	publishedTo []actors.ActorID
 	members     []*Member
+	// seenStuck is set once the test has read a run that was stuck.
+	seenStuck bool
 }
 
 // New returns a World with these behaviors and no actors yet. Their declared schedules begin at
@@ -151,6 +159,7 @@ func (w *World) Put(id actors.ActorID, state proto.Message, version uint64) {
 	}
 	s.stored.State, s.stored.Version, s.live = data, version, nil
 	s.version++
+	w.changes++
 }
 
 // State returns a copy of an actor's state without activating the actor, and the empty message
@@ -159,6 +168,7 @@ func State[S proto.Message](w *World, id actors.ActorID) S {
 	w.t.Helper()
 	var none S
 	state := none.ProtoReflect().Type().New().Interface()
+	w.noteRead(id)
 	if s := w.subjects[id]; s != nil {
 		if err := proto.Unmarshal(s.stored.State, state); err != nil {
 			w.t.Fatalf("actorstest: the state of %s is not a %s: %v", id, state.ProtoReflect().Descriptor().FullName(), err)

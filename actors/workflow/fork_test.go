@@ -201,6 +201,7 @@ func TestForkOfAllStepsOfAParkedRun(t *testing.T) {
 	f.deploy(followedBy(first, tasks("next")), workflow.Version(2), workflow.KeepVersion(1, broken))
 	f.must(f.fork(""))
 	f.wantForkEnd("next!", "next")
+	_ = f.DeleteActor(t.Context(), top) // it is still parked
 }
 
 func TestForkNeedsFeatureLevel4(t *testing.T) {

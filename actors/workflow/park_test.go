@@ -338,5 +338,6 @@ func TestWaitSaysWhyTheRunIsParked(t *testing.T) {
 			strings.Contains(err.Error(), "flow/top is parked (panic): the function panicked") == repaired {
 			t.Errorf("repaired is %v, and Wait returned: %v", repaired, err)
 		}
+		_ = f.DeleteActor(t.Context(), top)
 	}
 }
