@@ -28,6 +28,9 @@ func Behavior() *actors.Behavior {
 			if m.Amount <= 0 || m.Amount > tx.State.Balance {
 				return nil, actors.Reject("insufficient_funds", "%s has %d", tx.Actor(), tx.State.Balance)
 			}
+			if m.To == tx.Actor().Key {
+				return nil, actors.Reject("same_account", "%s can't pay itself", tx.Actor())
+			}
 			tx.State.Balance -= m.Amount
 			Credit.Send(tx, m.To, &pb.Amount{Amount: m.Amount}, actors.Atomic())
 			return &pb.Funds{Balance: tx.State.Balance}, nil

@@ -311,7 +311,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 
 func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error) {
 	if !state.ProtoReflect().IsValid() {
-		return nil, failed(nil, "%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor",
+		return nil, misused("%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor",
 			m.Name, a.id)
 	}
 	next, err := a.encoder(state, a.last)

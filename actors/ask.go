@@ -39,7 +39,7 @@ func (q Query[Req, Rep]) Ask(tx Turn, key string, msg Req) Answer[Rep] {
 	t := inTurn(tx, "Ask")
 	t.require(feature.Asks, "asks")
 	if t.atomic != nil {
-		t.fail("ask of %s: a turn that handles an atomic send can't ask, because its transaction holds locks; "+
+		t.misuse("ask of %s: a turn that handles an atomic send can't ask, because its transaction holds locks; "+
 			"ask in the transaction's first turn, and send the answer along", q)
 	}
 	if err := t.checkMethod(method{q.kind, q.name, true}); err != nil {

@@ -43,9 +43,9 @@ func Atomic() SendOption { return sendOption(func(s *sendSpec) { s.atomic = true
 func (t *turn) addAtomic(to method, s *messages.Send) {
 	switch {
 	case to.query:
-		t.fail("send of %s.%s: Atomic is for commands; check the condition in a command that rejects", to.kind, to.name)
+		t.misuse("send of %s.%s: Atomic is for commands; check the condition in a command that rejects", to.kind, to.name)
 	case s.GetIfRejected() != nil:
-		t.fail("send of %s.%s: an atomic send has no IfRejected: its rejection discards the sender's turn", to.kind, to.name)
+		t.misuse("send of %s.%s: an atomic send has no IfRejected: its rejection discards the sender's turn", to.kind, to.name)
 	case t.fired != nil || t.task != nil:
 		t.require(feature.TimerTransactions, "transactions of timers and task results")
 	case t.atomic == nil:

@@ -49,7 +49,7 @@ func (c Broadcast[M]) apply(b *Behavior) {
 func (c Broadcast[M]) Send(tx Turn, msg M) {
 	t := inTurn(tx, "Send")
 	if c.kind != t.actor.Kind {
-		t.fail("the broadcast %s.%s belongs to another kind; an actor reaches only its own members", c.kind, c.name)
+		t.misuse("the broadcast %s.%s belongs to another kind; an actor reaches only its own members", c.kind, c.name)
 	}
 	t.checkBroadcast(c.name)
 	text, err := protocol.JSON(msg)
@@ -65,7 +65,7 @@ func (c Broadcast[M]) Send(tx Turn, msg M) {
 
 func (t *turn) checkBroadcast(name string) {
 	if declared := t.activation.behavior.broadcasts; declared[name] == nil {
-		t.fail("the behavior has no broadcast %.80q; pass its token to actors.Define%s",
+		t.misuse("the behavior has no broadcast %.80q; pass its token to actors.Define%s",
 			name, suggestion(name, slices.Sorted(maps.Keys(declared))))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -177,6 +178,12 @@ func invalidf(format string, args ...any) *Error {
 // failed returns an error with CodeFailed.
 func failed(err error, format string, args ...any) *Error {
 	return &Error{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(format, args...), Err: err}
+}
+
+// misused is failed for a turn that is invalid with any data; see turn.misuse.
+func misused(format string, args ...any) *Error {
+	cause := protocol.MisuseError(fmt.Sprintf(format, args...))
+	return failed(cause, "%v", cause)
 }
 
 // undecodable returns the error of a call whose reply is not of the caller's type.

@@ -31,9 +31,9 @@ func (c Command[Req, Rep]) Forward(tx Turn, key string, msg Req) (Rep, error) {
 	wanted := t.atomic == nil || t.atomic.GetForward() || t.atomic.GetReplyTo() != ""
 	switch other := protocol.ForwardIn(t.atomic.GetRest()); {
 	case t.pending().forwarded != nil:
-		t.fail("Forward of %s: the turn has already forwarded; send the other commands with actors.Atomic", c)
+		t.misuse("Forward of %s: the turn has already forwarded; send the other commands with actors.Atomic", c)
 	case t.activation.method.joins:
-		t.fail("Forward of %s: a join can't forward, because its reply describes the member", c)
+		t.misuse("Forward of %s: a join can't forward, because its reply describes the member", c)
 	case wanted && other != nil:
 		t.refuse(invalidf("Forward of %s: the transaction already forwards the reply of %s.%s, and carries one reply at a time; "+
 			"remove ReplyTo from the atomic send; nothing was changed", c, other.GetKind(), other.GetMethod()))
@@ -41,7 +41,7 @@ func (c Command[Req, Rep]) Forward(tx Turn, key string, msg Req) (Rep, error) {
 	send[Req, Rep](t, method{c.kind, c.name, false}, key, msg, &sendSpec{atomic: true, forward: wanted})
 	reply := messageType[Rep]()
 	if actual := t.activation.replyOf(c.kind, c.name); actual != nil && actual.Descriptor().FullName() != reply.Descriptor().FullName() {
-		t.fail("Forward of %s: its token has the reply %s, but its handler returns a %s",
+		t.misuse("Forward of %s: its token has the reply %s, but its handler returns a %s",
 			c, reply.Descriptor().FullName(), actual.Descriptor().FullName())
 	}
 	t.effects.forwarded = reply.New().Interface()
@@ -65,7 +65,7 @@ func (t *turn) checkForwarded(m *Method, rep proto.Message) error {
 	if t.effects == nil || t.effects.forwarded == nil || (rep == t.effects.forwarded && proto.Size(rep) == 0) {
 		return nil
 	}
-	return failed(nil, "%s of %s: after Forward, the handler and any function of actors.Around must return its result unchanged; "+
+	return misused("%s of %s: after Forward, the handler and any function of actors.Around must return its result unchanged; "+
 		"to answer with a reply of its own, use Send with actors.Atomic", m.Name, t.actor)
 }
 

@@ -78,7 +78,7 @@ func (l libraryTurn) Cache() *any { return &l.t.activation.cache }
 
 func (l libraryTurn) Yield() {
 	if h := l.t.activation.host; h != nil && h.Yields {
-		l.t.refuse(&Error{Code: CodeUnavailable, Message: library.ErrYielded.Error(), Err: library.ErrYielded})
+		l.t.refuse(&Error{Code: CodeUnavailable, Message: protocol.ErrYielded.Error(), Err: protocol.ErrYielded})
 	}
 }
 

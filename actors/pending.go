@@ -134,7 +134,7 @@ func (t *turn) checkEffects(m *Method) error {
 		return failed(p.err, "%s of %s: %v", m.Name, a.id, p.err)
 	}
 	if p.erased && len(p.events)+len(p.tasks) > 0 {
-		return failed(nil, "%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, "+
+		return misused("%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, "+
 			"which would keep the actor's key; send to another actor that does", m.Name, a.id)
 	}
 	limit := a.behavior.timersMax
@@ -197,7 +197,7 @@ func sortedWrites(writes map[entry]write) []*messages.BucketWrite {
 func (t *turn) Emit(event proto.Message) {
 	t.check("Emit")
 	if event == nil || !event.ProtoReflect().IsValid() {
-		t.fail("Emit of a nil message")
+		t.misuse("Emit of a nil message")
 	}
 	name := event.ProtoReflect().Descriptor().FullName()
 	payload, err := t.activation.encode(event)

@@ -125,7 +125,7 @@ func (t *turn) finishRelations() {
 // relate stores the actor's own end of a relation, and reports whether it is new. An existing relation keeps its ID.
 func (t *turn) relate(bucket relations, key string, to method) (r *messages.Relation, isNew bool) {
 	if to.kind != t.actor.Kind {
-		t.fail("%s.%s is not a command of %s; only the actor's own commands can take its messages and notices", to.kind, to.name, t.actor)
+		t.misuse("%s.%s is not a command of %s; only the actor's own commands can take its messages and notices", to.kind, to.name, t.actor)
 	}
 	if err := t.checkMethod(to); err != nil {
 		t.fail("%w", err)

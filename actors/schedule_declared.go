@@ -126,6 +126,6 @@ func (t *turn) refuseDeclared(what, name string) {
 		return
 	}
 	if _, found := slices.BinarySearchFunc(a.behavior.schedules, &declaredSchedule{key: a.id.Key, name: name}, compareSchedules); found {
-		t.fail("%s(%q): actors.Schedule declares that schedule, so a turn can neither cancel nor replace it", what, name)
+		t.misuse("%s(%q): actors.Schedule declares that schedule, so a turn can neither cancel nor replace it", what, name)
 	}
 }

@@ -130,7 +130,7 @@ func (c Command[Req, Rep]) Schedule(tx Turn, msg Req, options ...SendOption) {
 	t := inTurn(tx, "Schedule")
 	spec := specOf(options)
 	if !spec.timed && spec.err == nil {
-		t.fail("timer for %s: it has no time; add actors.In, actors.At or actors.Every", c)
+		t.misuse("timer for %s: it has no time; add actors.In, actors.At or actors.Every", c)
 	}
 	send[Req, Rep](t, method{c.kind, c.name, false}, t.actor.Key, msg, spec)
 }

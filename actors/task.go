@@ -109,7 +109,7 @@ func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...Task
 		o.task(&spec)
 	}
 	if done == nil {
-		t.fail("task %s: no command takes its result: done is nil", task)
+		t.misuse("task %s: no command takes its result: done is nil", task)
 	}
 	var none Rep
 	doneKind, doneName := done.takes(none)
@@ -142,7 +142,7 @@ func (task Task[Req, Rep]) Cancel(tx Turn, label string) {
 	Labeled(label).task(&spec)
 	switch {
 	case task.kind != t.actor.Kind:
-		t.fail("cancellation of task %s: %s can cancel only its own tasks", task, t.actor)
+		t.misuse("cancellation of task %s: %s can cancel only its own tasks", task, t.actor)
 	case spec.err != nil:
 		t.fail("cancellation of task %s: %w", task, spec.err)
 	}

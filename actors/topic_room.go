@@ -19,7 +19,7 @@ func (t *turn) checkRoom() {
 		return
 	}
 	if t.effects.erased {
-		t.fail("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
+		t.misuse("a turn that calls tx.Erase cannot publish, because the erasure removes the actor's messages; send to an actor that does")
 	}
 	// A subscriber could wait for itself, and a member would never leave. A turn that is only repeated publishes nothing.
 	handlesSend := (t.from.Kind != "" && !t.atomic.GetForClient()) || t.effects.departure

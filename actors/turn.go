@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -143,6 +144,11 @@ func (t *turn) fail(format string, args ...any) {
 		p.err = fmt.Errorf(format, args...)
 	}
 	panic(abort{p.err})
+}
+
+// misuse is fail for an effect that is invalid with any data. Simulations and chaos runs report it as a bug.
+func (t *turn) misuse(format string, args ...any) {
+	t.fail("%w", protocol.MisuseError(fmt.Sprintf(format, args...)))
 }
 
 // refuse is fail with an error of the engine, which the caller gets with its code.

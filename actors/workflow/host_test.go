@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -105,7 +106,7 @@ func (h *host) take(method string, request proto.Message, in actors.Input) actor
 		if err == nil {
 			return effects
 		}
-		if !errors.Is(err, library.ErrYielded) || describe(effects) != describe(actors.Effects{}) || h.yields > 1000 {
+		if !errors.Is(err, protocol.ErrYielded) || describe(effects) != describe(actors.Effects{}) || h.yields > 1000 {
 			h.t.Fatalf("%s after %d yields: %v, with the effects %.1000s", method, h.yields, err, describe(effects))
 		}
 	}

@@ -3,7 +3,6 @@
 package library
 
 import (
-	"errors"
 	"log/slog"
 	"time"
 
@@ -93,7 +92,7 @@ type Host struct {
 	Level func() uint32
 	// ActivationBytes implements that method of [Node]; 0: there is no limit.
 	ActivationBytes int
-	// Yields is set if the host runs a turn again after [ErrYielded].
+	// Yields is set if the host runs a turn again after protocol.ErrYielded.
 	Yields bool
 	// Repeats is set if the host only runs turns again, so that no topic needs room for their messages.
 	Repeats bool
@@ -134,9 +133,6 @@ type Request struct {
 	// Reports log the turn's warnings and count its incidents. They are true only if the turn commits.
 	Reports []func()
 }
-
-// ErrYielded is the cause of the error of a turn that has called [Turn.Yield].
-var ErrYielded = errors.New("the turn continues later")
 
 // Hints are promises about a library's behavior that save the engine work. The zero value promises nothing.
 type Hints struct {

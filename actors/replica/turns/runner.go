@@ -274,7 +274,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) (rec *recording) {
 	default:
 		t.Effects, t.Err = r.live.Command(in)
 	}
-	r.yielded = t.Err != nil && errors.Is(t.Err, library.ErrYielded)
+	r.yielded = t.Err != nil && errors.Is(t.Err, protocol.ErrYielded)
 	t.Reports = r.host.Request.Reports
 	t.parked = t.Err == nil && r.host.Request.CountsAsFailed
 	return rec
