@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/failing"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
@@ -117,6 +119,11 @@ var mistakes = map[string]string{
 	committed.ReplaysHaveSameEffects:   "a handler has other effects when it runs again",
 	committed.HandlersStartNoGoroutine: "a handler starts a goroutine",
 	committed.NumbersDoNotOverflow:     "a number overflows in a handler",
+	record.NoRuntimeErrors:             "a handler has a runtime error",
+	record.TextStaysValid:              "a handler makes text that is not UTF-8",
+	record.QueriesChangeNothing:        "a query changes the state",
+	record.EffectsAreValid:             "a node refuses the effects of a handler",
+	failing.Guarantee:                  "a send, timer or task still fails at the end",
 }
 
 // causeOf sums up violations. It names the first mistake of a handler, which may explain the others.

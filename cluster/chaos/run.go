@@ -36,8 +36,10 @@ type run struct {
 	stopChecks func()
 	summary    verify.Summary
 	driver     *driver.Driver
-	clock      driver.Clock
-	failures   []Failure
+	// prefix is in the keys of the scenario's actors.
+	prefix   string
+	clock    driver.Clock
+	failures []Failure
 	// story is that of the first failure.
 	story causes.Page
 	// noVerdict is why the scenario proves nothing.

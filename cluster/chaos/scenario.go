@@ -24,9 +24,10 @@ type Failure struct {
 // startDriver creates the state of the scenario, and starts to serve the nodes' tasks.
 func (r *run) startDriver() (err error) {
 	nodes := r.cfg.processes()
+	r.prefix = fmt.Sprintf("s%06x-", time.Now().UnixMicro()&0xffffff)
 	r.driver, err = driver.New(driver.Config{
 		Scenario: r.cfg.scenario, Behaviors: r.cfg.Behaviors, Seed: r.cfg.Seed,
-		Prefix: fmt.Sprintf("s%06x-", time.Now().UnixMicro()&0xffffff), Restored: nodes == nil || nodes.hadData,
+		Prefix: r.prefix, Restored: nodes == nil || nodes.hadData,
 		Clock: &r.clock, Directory: r.directory, Actors: r.knownActors, Callers: r.cfg.forwardsTasks(), OwnTasks: r.cfg.Tasks,
 		Thinking: r.cfg.Thinking, Patience: r.cfg.Patience, Addresses: r.target.Addresses, JoinTimeout: r.cfg.CallTimeout,
 	})
@@ -72,11 +73,18 @@ func (r *run) stopWorkloads() {
 	r.driver.Stop()
 }
 
-// conclude waits for pending work, and then checks the invariants.
+// conclude waits for pending and failing work, and then checks the invariants.
 func (r *run) conclude(workloads *driver.Crew) {
 	end := r.settle(workloads)
+	if r.driver.Failed() {
+		return
+	}
+	found, waited := r.checkFailing()
+	if waited && !found && r.noVerdict == "" {
+		end = r.settle(workloads)
+	}
 	switch {
-	case r.driver.Failed() || r.noVerdict != "" || !r.driver.HasInvariants():
+	case found || r.driver.Failed() || r.noVerdict != "" || !r.driver.HasInvariants():
 	case end.busy != "":
 		r.noVerdict = "the final invariants were not checked, because work was still pending: " + end.busy
 	default:

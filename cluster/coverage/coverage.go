@@ -46,7 +46,10 @@ type Method struct {
 	Rejected map[string]int `json:"rejected"`
 	// Discarded counts the turns whose transaction a later actor rejected. Only that actor's method counts the rejection.
 	Discarded int `json:"discarded,omitempty"`
-	// Failed counts errors other than rejections.
+	// Refused counts by error code the runs that a node ended or undid, although the handler returned no error: for
+	// example, because a topic was full, or because a later actor of the transaction failed.
+	Refused map[string]int `json:"refused,omitempty"`
+	// Failed counts errors other than rejections, and effects that are invalid.
 	Failed   int `json:"failed"`
 	Panicked int `json:"panicked"`
 	// Error is the text of the first failure or panic, and ErrorActor its actor, if that is known.
@@ -111,6 +114,12 @@ func (m *Method) Answer(rejection *messages.Rejection) {
 // Discard counts a turn whose transaction a later actor rejected.
 func (m *Method) Discard() { m.Ran, m.Discarded = m.Ran+1, m.Discarded+1 }
 
+// Refuse counts a run that a node ended or undid with an error code.
+func (m *Method) Refuse(code actors.Code) {
+	m.Ran++
+	addCounts(&m.Refused, map[string]int{actors.CodeName(code): 1})
+}
+
 // Fail counts an error.
 func (m *Method) Fail(text string) {
 	m.Ran, m.Failed = m.Ran+1, m.Failed+1
@@ -139,6 +148,9 @@ func (r *Report) Add(other *Report) {
 			m.Error, m.ErrorActor = o.Error, o.ErrorActor
 		}
 		addCounts(&m.Rejected, o.Rejected)
+		if len(o.Refused) > 0 {
+			addCounts(&m.Refused, o.Refused)
+		}
 	}
 	addCounts(&r.Effects, other.Effects)
 	addCounts(&r.Warnings, other.Warnings)

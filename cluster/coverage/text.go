@@ -39,6 +39,9 @@ func (m *Method) rejections() string {
 	if m.Discarded > 0 {
 		list = append(list, fmt.Sprintf("(%d by a later actor)", m.Discarded))
 	}
+	for _, code := range sorted(m.Refused) {
+		list = append(list, fmt.Sprintf("(%d refused as %s)", m.Refused[code], code))
+	}
 	if len(list) == 0 {
 		return "-"
 	}

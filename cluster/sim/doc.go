@@ -29,7 +29,8 @@
 //     answers, events, lists and the rows on all disks are compared with it.
 //   - No query misses a committed transaction, and [actors.ReadTogether] shows one moment.
 //   - A handler sees only its own caller, and no turn times out because it waited in a queue.
-//   - With generated requests or a scenario, no handler makes a function such as strings.Repeat panic.
+//   - With generated requests or a scenario, no handler makes a function such as strings.Repeat panic, no node
+//     refuses a turn as a bug, and no work still fails at the end.
 //   - After the faults, no actor stays locked, every node serves every partition, and work whose
 //     handler keeps failing is reported as failing.
 //   - The journals of workflows are compared with the tasks, sends and timers in those entries;

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 )
 
@@ -21,7 +22,8 @@ import (
 //
 // It starts the runs of workflows, and signals, cancels and retries them. It joins actors that have presence.
 //
-// In a run with this workload or a scenario, overflows and runtime errors in handlers are violations.
+// In a run with this workload or a scenario, overflows, runtime errors and invalid effects of handlers are violations,
+// and so is work that still fails at the end.
 func Explore(c *Client) {
 	env := c.env
 	c.generated = true
@@ -107,9 +109,16 @@ func (env *clientEnv) timerWaits(periodic bool) []time.Duration {
 // jumpsClocks reports whether the run reaches distant timers by advancing the clocks.
 func (env *clientEnv) jumpsClocks() bool { return env.explorer != nil || env.scenario != nil }
 
-// findsMistakes reports whether overflows and runtime errors in handlers are violations. A test
-// with its own clients may cause them on purpose.
+// findsMistakes reports whether overflows, runtime errors, invalid effects and work that keeps failing are violations.
+// A test with its own clients may cause them on purpose.
 func (env *clientEnv) findsMistakes() bool { return env.explorer != nil || env.scenario != nil }
+
+// checkFailure reports a failure that is a bug of the program. No test has a use for a query that changes its state.
+func (env *clientEnv) checkFailure(actor actors.ActorID, m *actors.Method, f *record.Failure) {
+	if env.findsMistakes() || f.Guarantee == record.QueriesChangeNothing {
+		env.committed.CheckFailure(actor, m.Name, f)
+	}
+}
 
 func (env *clientEnv) startExplorer() {
 	if env.explorer != nil {

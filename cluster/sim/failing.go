@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/failing"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -14,6 +17,9 @@ import (
 // Timers, sends and task results whose handlers keep failing stay until an operator acts. Once the
 // faults have ended, the simulation is that operator: it discards what the cluster's health
 // reports as failing. Work that is stuck without being reported stays pending, which is a violation.
+//
+// If the run looks for the program's mistakes, the operator leaves failing work alone until the clients have ended, and
+// then gives it time to recover; see package failing. What is left after that is a violation.
 
 const (
 	discardPrefix = "the operator discards "
@@ -25,6 +31,7 @@ const (
 func (s *settler) noteFailing(v *messages.ClusterHealth) {
 	b := v.GetBacklog()
 	s.failingReported = b.GetFailingTimers()+b.GetFailingSends()+b.GetFailingTasks() > 0
+	s.failingSeen = s.failingSeen || (s.failingReported && s.faults.Over())
 }
 
 // operate is Sleep for the operator. It takes longer if there is work to discard.
@@ -33,9 +40,76 @@ func (s *settler) operate(d time.Duration) {
 		s.director.Sleep(min(time.Second, time.Duration(until-s.scheduler.Now())))
 		if s.failingReported {
 			s.failingReported = false
-			s.discardFailing()
+			s.handleFailing()
 		}
 	}
+}
+
+func (s *settler) handleFailing() {
+	switch {
+	case !s.judgesFailing() || s.failingJudged:
+		s.discardFailing()
+	case s.settling:
+		s.judgeFailing()
+	}
+}
+
+// judgesFailing reports whether work that keeps failing is a violation. A deploy has its own checks, which know the
+// release that is to blame.
+func (s *settler) judgesFailing() bool { return s.clients.findsMistakes() && s.rollout == nil }
+
+// judgeFailing reports the work that does not recover. It reports whether any work was failing.
+func (s *settler) judgeFailing() bool {
+	failed, waited := failing.Await(healedCluster{s})
+	for _, w := range failed {
+		s.failingJudged = true
+		// Work in a backup may have been failing before. Its discard is a warning.
+		inherited := func(open committed.Work) bool { return open.Actor() == w.Actor && open.By.Restored() }
+		if !slices.ContainsFunc(s.committed.OpenWork(), inherited) {
+			s.committed.Mistake(failing.Guarantee, w.Actor, w.Handler, s.scheduler.Now(), "%s", w)
+		}
+	}
+	return waited
+}
+
+// healedCluster implements failing.Cluster.
+type healedCluster struct{ *settler }
+
+func (c healedCluster) Failing(retry bool) (all []*messages.FailingWork) {
+	m := &messages.AskFailing{Limit: failing.ListedMax}
+	if retry {
+		m.Action = messages.FailingAction_FAILING_ACTION_RETRY
+	}
+	for p := uint64(1); p <= uint64(c.cfg.Partitions); p++ {
+		all = append(all, c.askFailing(p, m)...)
+	}
+	return all
+}
+
+func (c healedCluster) Read(read func(*committed.Log, func(actors.ActorID) *consistency.ActorState)) {
+	read(c.committed, c.committed.Stored)
+}
+
+func (c healedCluster) Horizon() time.Duration {
+	horizon := min(jumpMax, advanceMax-c.fleet.Clocks.Advanced())
+	if c.scenario != nil {
+		return min(horizon, c.scenario.Horizon)
+	}
+	return horizon
+}
+
+func (c healedCluster) Jump(d time.Duration) {
+	c.clients.members.beforeJump(c.Sleep)
+	c.fleet.Clocks.Advance(d)
+}
+
+func (c healedCluster) Sleep(d time.Duration) { c.director.Sleep(d) }
+
+func (s *settler) askFailing(partition uint64, m *messages.AskFailing) []*messages.FailingWork {
+	list := &messages.FailingList{}
+	// After an error, the next health report leads here again.
+	_ = s.operatorClient().Ask(partition, &messages.Question{Question: &messages.Question_Failing{Failing: m}}, list)
+	return list.GetWork()
 }
 
 func (s *settler) operatorClient() *Client {
@@ -49,16 +123,9 @@ func (s *settler) operatorClient() *Client {
 // discardFailing discards the work that has used up its attempts. It leaves work that waits for
 // another program, because the nodes of a healed cluster run the newest one.
 func (s *settler) discardFailing() {
-	const defaultFailures, listed = 8, 1000
-	operator := s.operatorClient()
-	ask := func(partition uint64, m *messages.AskFailing) []*messages.FailingWork {
-		list := &messages.FailingList{}
-		// After an error, the next health report leads here again.
-		_ = operator.Ask(partition, &messages.Question{Question: &messages.Question_Failing{Failing: m}}, list)
-		return list.GetWork()
-	}
+	const defaultFailures = 8
 	for p := uint64(1); p <= uint64(s.cfg.Partitions); p++ {
-		for _, f := range ask(p, &messages.AskFailing{Limit: listed}) {
+		for _, f := range s.askFailing(p, &messages.AskFailing{Limit: failing.ListedMax}) {
 			if f.GetNeedsProgram() || int(f.GetAttempts()) < cmp.Or(s.cfg.Limits.SendFailures, defaultFailures) || s.awaitsSupervisor(f) {
 				continue
 			}
@@ -69,7 +136,7 @@ func (s *settler) discardFailing() {
 			s.journal.Log("%s%s of %s/%s: %s", discardPrefix, f.GetMethod(), f.GetKind(), f.GetKey(), f.GetReason())
 			s.journal.Probe(probeDiscarded)
 			warnings.Discarded(s.committed, s.cfg.Seed, f)
-			ask(p, discard)
+			s.askFailing(p, discard)
 		}
 	}
 }

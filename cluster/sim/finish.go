@@ -63,7 +63,9 @@ func (f *finalChecks) conclude() {
 	f.awaitRecovery(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
 		stuck := c.busySince >= 0 && c.acked == before[i] && !c.ofTask
-		if stuck && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) && !f.waitsForOtherWatch(c, start) {
+		// Failing sends throttle their sender's clients. The end of the run decides whether they recover.
+		throttled := f.settler.judgesFailing() && f.settler.failingSeen && c.heard.GetCode() == messages.Code_CODE_OVERLOADED
+		if stuck && !throttled && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) && !f.waitsForOtherWatch(c, start) {
 			f.journal.Violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v",
 				i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}

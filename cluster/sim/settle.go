@@ -18,12 +18,18 @@ type settler struct {
 	// operator discards failing work when failingReported is set.
 	operator        *Client
 	failingReported bool
+	// failingSeen is set once that was reported after the faults, and failingJudged once some of that work has not recovered.
+	failingSeen, failingJudged bool
+	// settling is set while the run waits for all pending work.
+	settling bool
 	// noticed is when the operator first saw each failure.
 	noticed map[string]time.Duration
 }
 
 // settle is [World.Settle].
 func (s *settler) settle() {
+	s.settling = true
+	defer func() { s.settling = false }()
 	until := s.scheduler.Now() + int64(pendingTime)
 	since := s.fleet.Clocks.Latest()
 	horizon := func() int64 { return s.fleet.Clocks.Latest() + int64(timersAhead) }
@@ -74,6 +80,16 @@ const (
 // expireTimers is settle for generated requests and scenarios, whose timers may be months away. It
 // advances the clocks instead of waiting.
 func (s *settler) expireTimers() {
+	s.settling = true
+	defer func() { s.settling = false }()
+	s.jumpToTimers()
+	// A task or compensation that waits for its next retry is not pending, and no health report counts it.
+	if s.judgesFailing() && !s.failingJudged && s.judgeFailing() {
+		s.jumpToTimers()
+	}
+}
+
+func (s *settler) jumpToTimers() {
 	rounds := timerRounds
 	if s.scenario != nil {
 		rounds = horizonRounds

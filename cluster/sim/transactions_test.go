@@ -497,7 +497,7 @@ func TestConflictsAreInvisible(t *testing.T) {
 	}
 }
 
-// Generated requests name actors twice and reach every effect. None of that is a finding.
+// Generated requests name actors twice, which is the only finding, and reach every effect.
 func TestGeneratedTransactions(t *testing.T) {
 	testkit.Slow(t)
 	pay := actors.NewCommand[*trialpb.PushRequest, purse]("payer", "Pay")
@@ -516,7 +516,11 @@ func TestGeneratedTransactions(t *testing.T) {
 	}))
 	for _, seed := range seeds(t, 4) {
 		behaviors := []*actors.Behavior{payer, bank.Behavior()}
-		r := Test(t, Config{Seed: seed, Behaviors: behaviors, Duration: 10 * time.Second, Clients: 4, brief: true}, nil)
+		r := Run(Config{Seed: seed, Behaviors: behaviors, Duration: 10 * time.Second, Clients: 4, brief: true}, nil)
+		// The payer lets a request name an actor twice. Nothing else may be wrong.
+		if len(r.violated) != 1 || r.violated[0] != "turns have valid effects" || r.Coverage.Method("payer.Pay").Failed == 0 {
+			t.Errorf("%v\n%v", r, r.Coverage)
+		}
 		if r.Probes[committed.ProbeCommitted] == 0 || r.Refused == 0 || len(r.Coverage.Missing())+len(r.Coverage.WarningDetails) > 0 {
 			t.Errorf("seed %d: %d transactions, %d refusals, findings %q; want some, some and none",
 				seed, r.Probes[committed.ProbeCommitted], r.Refused, r.Coverage.Findings())

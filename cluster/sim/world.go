@@ -131,17 +131,9 @@ func (w *World) observed(behaviors []*actors.Behavior) (copies []*actors.Behavio
 func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 	w.committed.Executed(b, x)
 	m := x.Input.Method
-	if x.Panic != nil && record.IsAccident(x.Panic) && w.clients.findsMistakes() {
-		w.committed.Mistake("handlers have no runtime errors", x.Actor, m.Name, w.scheduler.Now(), "%s{%s} of %s panics at %s: %v",
-			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, record.PanicSite(), x.Panic)
-	}
-	if record.MadeInvalidText(x) && w.clients.findsMistakes() {
-		w.committed.Mistake("text stays valid UTF-8", x.Actor, m.Name, w.scheduler.Now(),
-			"%s. Cut text between characters, and keep binary data in bytes fields", actors.ToReply(x.Err).GetMessage())
-	}
-	if record.ChangedByQuery(x) {
-		w.committed.Mistake("queries change nothing",
-			x.Actor, m.Name, w.scheduler.Now(), "%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
+	if f := record.FailureOf(x); f != nil {
+		w.committed.Failed(x.Actor, x.Input, f)
+		w.clients.checkFailure(x.Actor, m, f)
 	}
 	if !m.Query {
 		w.nodes.TurnTimes.Spend(x.Actor.Kind)

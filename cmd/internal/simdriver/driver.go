@@ -105,9 +105,6 @@ func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	if d.Job.Backup == "" { // work in a backup may have been failing before
-		sum.requireWorkSucceeds()
-	}
 	sum.end(time.Since(began))
 	return sum, errors.Join(errs...)
 }
@@ -142,7 +139,7 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 		job.Scenario = f.Scenario
 	}
 	f.Again = job.command(f.run.Repeat)
-	if f.run.Lost || f.ofAllRuns { // a lost run would end or block this process, too
+	if f.run.Lost { // a lost run would end or block this process, too
 		if err := d.writeSummary(f, dir); err != nil {
 			d.Say("write the report: %v", err)
 		}

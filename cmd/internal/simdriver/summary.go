@@ -81,8 +81,6 @@ type Failure struct {
 	// wide is the whole timeline with the engine's events.
 	wide []string
 	run  *result
-	// ofAllRuns is set if no run fails on its own, so that there is nothing to reduce.
-	ofAllRuns bool
 	// reduced is set if the faults and requests were reduced.
 	reduced bool
 }

@@ -54,35 +54,3 @@ func TestRepeatedSeedMustHaveTheSameTrace(t *testing.T) {
 		}
 	}
 }
-
-func TestWorkMustSucceedInSomeRun(t *testing.T) {
-	timer := coverage.Timer("alarm", "Ring")
-	for name, test := range map[string]struct {
-		second func(*coverage.Report)
-		broken bool
-	}{
-		"it always fails":        {func(*coverage.Report) {}, true},
-		"another run succeeds":   {func(c *coverage.Report) { c.Method("alarm.Ring").Answer(nil) }, false},
-		"its inputs are made up": {func(c *coverage.Report) { c.MadeUp["alarm.Fetch"]++ }, false},
-		"another timer fires":    {func(c *coverage.Report) { c.Effects[timer]++ }, false},
-		"only calls succeed": {func(c *coverage.Report) {
-			c.Expect(timer)
-			c.Method("alarm.Ring").Answer(nil)
-		}, true},
-	} {
-		var evidence coverage.Evidence
-		evidence.Suspect(coverage.Suspicion{Warning: coverage.Warning{Code: "failing_work", Kind: "alarm", Handler: "Ring", Seed: 1}})
-		first := coverage.New()
-		second := coverage.New()
-		first.Method("alarm.Ring").Fail("broken")
-		first.Warn(evidence)
-		test.second(second)
-		s := newSummary(2, []string{""}, t.Logf)
-		s.add(&result{Seed: 1, Coverage: first})
-		s.add(&result{Seed: 2, Coverage: second})
-		s.requireWorkSucceeds()
-		if (s.Failure != nil) != test.broken {
-			t.Errorf("%s: failure %+v, want one: %t", name, s.Failure, test.broken)
-		}
-	}
-}

@@ -85,6 +85,9 @@ func (cs *calls) end(answer *record.Answer) {
 	case answer.Refused:
 		op.Outcome = consistency.Refused
 	}
+	if op.Method != nil && !answer.Acked {
+		cs.stream.CheckFailure(op.Actor, op.Method.Name, cs.stream.CallFailed(op, answer.Code, answer.Error))
+	}
 	switch {
 	case op.Method != nil && !op.Method.Query:
 		cs.command(op, answer.Session)

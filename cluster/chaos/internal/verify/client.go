@@ -60,6 +60,10 @@ func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	answer.Index = inv.Receipt.Index
 	answer.Acked = err == nil || answer.Rejection.GetCode() != ""
 	answer.Refused = Refused(err)
+	if !answer.Acked {
+		answer.Code = actors.CodeOf(err)
+		answer.Error = err.Error()
+	}
 	switch {
 	case call.Live:
 		answer.Index = inv.Live.Index

@@ -6,7 +6,6 @@
 package verify
 
 import (
-	"cmp"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -169,14 +168,9 @@ func (c *Checker) executed(e *record.Execution) {
 	e.Input.Method = m
 	switch {
 	case m == nil:
-	case e.Panic != "" || e.Failure != "":
-		counts := c.stream.Coverage.Method(m.String())
-		counts.ErrorActor = cmp.Or(counts.ErrorActor, e.Actor.String())
-		if e.Panic != "" {
-			counts.Panic(e.Panic)
-		} else {
-			counts.Fail(e.Failure)
-		}
+	case e.Failure != nil:
+		c.stream.Failed(e.Actor, e.Input, e.Failure)
+		c.stream.CheckFailure(e.Actor, m.Name, e.Failure)
 	default:
 		effects := actors.Effects{State: e.After, Reply: e.Reply, Rejection: e.Rejection}
 		x := &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects}
@@ -231,6 +225,15 @@ func (c *Checker) Overdue(since time.Time, ahead time.Duration) (actor actors.Ac
 	c.world.clock = since.Add(ahead).UnixNano()
 	defer func() { c.world.clock = 0 }()
 	return c.stream.Overdue(int64(since.Sub(c.cfg.Start)))
+}
+
+// Read calls read with the log, as it is at a time of the cluster's clock, and with the actors' newest states.
+func (c *Checker) Read(now time.Time, read func(*committed.Log, func(actors.ActorID) *consistency.ActorState)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.world.clock = now.UnixNano()
+	defer func() { c.world.clock = 0 }()
+	read(c.stream.Log, c.stream.State)
 }
 
 // Actors returns the actors that had a turn.

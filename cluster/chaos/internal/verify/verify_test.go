@@ -283,3 +283,23 @@ func TestTransactionsOfManyActorsAreSound(t *testing.T) {
 		t.Errorf("violations of a correct program: %q", violations)
 	}
 }
+
+// Simulations count with the same code.
+func TestEachErrorCodeHasAPlaceInTheReport(t *testing.T) {
+	for number := range messages.Code_name {
+		code := actors.Code(number)
+		if code == actors.CodeOK || code == actors.CodeRejected {
+			continue
+		}
+		failure := record.FailureOf(&actors.Execution{Err: &actors.Error{Code: code, Message: "no"}})
+		c, _ := events{&record.Execution{Actor: actors.ActorID{Kind: "shop", Key: "s"}, Method: "Buy", Failure: failure}}.check(t, 0)
+		report := c.Summary(nil).Coverage
+		want := "1 refused as " + actors.CodeName(code)
+		if code == actors.CodeFailed || code == actors.CodeInvalid {
+			want = "shop.Buy failed: no"
+		}
+		if m := report.Methods["shop.Buy"]; m.Ran != 1 || m.Succeeded != 0 || !strings.Contains(report.String(), want) {
+			t.Errorf("after %s, the report lacks %q:\n%s", code, want, report)
+		}
+	}
+}

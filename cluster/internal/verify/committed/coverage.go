@@ -1,7 +1,6 @@
 package committed
 
 import (
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -33,12 +32,5 @@ func (l *Log) cover(r *Turn) {
 		c.Effects[coverage.Task(kind, r.task.GetName())]++
 	case r.request != nil && r.Origin.Method != "" && t.GetLocal() == nil: // checkLocal counts the others
 		c.Effects[coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)]++
-	}
-}
-
-// noteFailed records the actor of a method's first error.
-func (l *Log) noteFailed(x *actors.Execution) {
-	if m := l.Coverage.Method(x.Input.Method.String()); m.ErrorActor == "" {
-		m.ErrorActor = x.Actor.String()
 	}
 }

@@ -2,14 +2,12 @@ package committed
 
 import (
 	"bytes"
-	"fmt"
 	"iter"
 	"slices"
 	"sort"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -32,7 +30,7 @@ type executionKey struct {
 	method string
 }
 
-// Executed records a run of a handler of b.
+// Executed records a run of a handler of b. If it has failed, call [Log.Failed] too.
 func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 	l.noteAsks(x, l.History.Tick)
 	l.addExecution(b, x)
@@ -40,21 +38,11 @@ func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 
 func (l *Log) addExecution(b *actors.Behavior, x *actors.Execution) {
 	l.checkCaller(x)
-	switch m := x.Input.Method; {
-	case x.Panic != nil:
-		text := fmt.Sprintf("panic at %s: %v", record.PanicSite(), x.Panic)
-		l.Coverage.Method(m.String()).Panic(text)
-		l.addFailure(x, text)
-		l.noteFailed(x)
+	if x.Err != nil || x.Panic != nil {
 		return
-	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
-		return
-	case x.Err != nil:
-		l.Coverage.Method(m.String()).Fail(actors.ToReply(x.Err).GetMessage())
-		l.addFailure(x, actors.ToReply(x.Err).GetMessage())
-		l.noteFailed(x)
-		return
-	case m.Query && x.Input.From.Kind == "": // the others count when they commit
+	}
+	l.noteOutcome(x.Actor, x.Input).succeeded = l.World.Now()
+	if m := x.Input.Method; m.Query && x.Input.From.Kind == "" { // the others count when they commit
 		l.Coverage.Method(m.String()).Answer(x.Effects.Rejection)
 	}
 	e := &execution{l.World.Now(), b, x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
@@ -62,24 +50,6 @@ func (l *Log) addExecution(b *actors.Behavior, x *actors.Execution) {
 	e.input.Span = nil
 	key := executionKey{x.Actor, x.Input.Method.Name}
 	l.executions[key] = append(l.executions[key], e)
-}
-
-// Failure is a run of a handler that panicked or returned an error. It has no turn in the log.
-type Failure struct {
-	At    int64
-	Actor actors.ActorID
-	Input actors.Input
-	Text  string
-}
-
-// Failures returns the failed runs of handlers, the oldest first.
-func (l *Log) Failures() []*Failure { return l.failures }
-
-func (l *Log) addFailure(x *actors.Execution, text string) {
-	f := &Failure{l.World.Now(), x.Actor, x.Input, text}
-	f.Input.Payload = bytes.Clone(f.Input.Payload)
-	f.Input.Span = nil
-	l.failures = append(l.failures, f)
 }
 
 // executed returns the executions of a method between two moments.

@@ -3,6 +3,7 @@ package committed
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -27,6 +28,27 @@ func (l *Log) WaitsWithin(now int64, horizon time.Duration, periodic bool) []tim
 		waits[i] = min(waits[i], most)
 	}
 	return waits
+}
+
+// FarthestWait is the longest result of [Log.WaitsWithin] for one-time timers and retries; 0 if there is none.
+func (l *Log) FarthestWait(now int64, horizon time.Duration) time.Duration {
+	return slices.Max(append(l.WaitsWithin(now, horizon, false), 0))
+}
+
+// LongestJump shortens a jump after which a timer would have to make up for too many missed times.
+func (l *Log) LongestJump(now int64, d time.Duration) time.Duration {
+	_, most := l.waits(now, d, func(actors.ActorID, *timerSet) bool { return false })
+	return most
+}
+
+// UntilExpiry is the time until an actor expires; the longest duration if it never does.
+func (l *Log) UntilExpiry(now int64, id actors.ActorID) time.Duration {
+	for _, set := range l.timers[id] {
+		if protocol.IsExpiry(set.change) {
+			return time.Duration(set.due() - now)
+		}
+	}
+	return math.MaxInt64
 }
 
 // TimerWithin describes a one-time timer that WaitsWithin waits for; "" if there is none.

@@ -109,6 +109,7 @@ type Log struct {
 	executions map[executionKey][]*execution
 	attempts   []*Attempt
 	failures   []*Failure
+	newestRuns map[sameRuns]*newestRuns
 	// callers maps each request to the claims with which clients have sent it.
 	callers map[namedRequest][]*messages.CallerClaims
 	// unsearchable are the kinds that depend on the clock, on random numbers or on transactions.
@@ -265,6 +266,7 @@ func New(world World, partitions int, behaviors []*actors.Behavior, history *con
 		erasedAt: map[actors.ActorID]uint64{}, askWaits: map[askingTurn]askWait{},
 		members:  map[actors.ActorID]map[string]*messages.PresenceMember{},
 		Coverage: coverage.New(behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
+		newestRuns: map[sameRuns]*newestRuns{},
 	}
 }
 

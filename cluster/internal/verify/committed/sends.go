@@ -262,8 +262,8 @@ func (l *Log) markRemoved(e *Entry, st *sendStream, d *messages.Delivered) {
 	}
 }
 
-// HandlesRejection reports whether all undelivered sends of a command between two actors have IfRejected.
-func (l *Log) HandlesRejection(from, to actors.ActorID, method string) bool {
+// handlesRejection reports whether all undelivered sends of a command between two actors have IfRejected.
+func (l *Log) handlesRejection(from, to actors.ActorID, method string) bool {
 	for _, st := range l.streams {
 		for _, s := range st.queues[[2]actors.ActorID{from, to}] {
 			if s.send.GetMethod() == method && s.send.GetIfRejected() == nil {

@@ -162,6 +162,8 @@ func (s *Stream) Actors() []actors.ActorID { return sortedActors(s.recent) }
 // committed from before another.
 func (s *Stream) ForgetExecutions(queries, others int64) {
 	maps.DeleteFunc(s.askWaits, func(_ askingTurn, w askWait) bool { return w.at < queries })
+	maps.DeleteFunc(s.newestRuns, func(_ sameRuns, r *newestRuns) bool { return max(r.succeeded, r.failed) < queries })
+	s.failures = nil
 	for key := range s.executions {
 		s.deleteExecutions(key, func(x *execution) bool { return x.at < others || (x.at < queries && x.ofClientQuery()) })
 	}

@@ -2,6 +2,7 @@ package committed
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -135,8 +137,8 @@ func (l *Log) mayLack(m *topicMessage) bool {
 	return erased && m.index <= at
 }
 
-// pausedMessages returns the failing messages that wait in their topics.
-func (l *Log) pausedMessages() (list []Work) {
+// PausedMessages returns the failing messages that wait in their topics.
+func (l *Log) PausedMessages() (list []Work) {
 	for _, subscribers := range l.topics {
 		for _, s := range subscribers {
 			if s.paused == nil {
@@ -148,6 +150,9 @@ func (l *Log) pausedMessages() (list []Work) {
 			}
 		}
 	}
+	slices.SortFunc(list, func(a, b Work) int {
+		return cmp.Or(rows.CompareActors(a.By.Actor, b.By.Actor), rows.CompareActors(a.Actor(), b.Actor()))
+	})
 	return list
 }
 

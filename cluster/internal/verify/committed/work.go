@@ -3,9 +3,11 @@ package committed
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -43,7 +45,7 @@ func (r *Turn) Started() (list []Work) {
 
 // OpenWork returns the work that has not ended, oldest first.
 func (l *Log) OpenWork() []Work {
-	list := l.pausedMessages()
+	list := l.PausedMessages()
 	for _, st := range l.streams {
 		for _, queue := range st.queues {
 			for _, s := range queue {
@@ -75,6 +77,24 @@ func (s *sendRecord) work() Work { return Work{By: s.by, Send: s.send} }
 func (s *timerSet) work() Work { return Work{By: s.by, Timer: s.change} }
 
 func (t *taskRecord) work() Work { return Work{By: t.by, Task: t.task} }
+
+// EndsByItself reports whether failing work is a send that will end as rejected, because it has IfRejected. That of a topic's
+// send only informs the topic, which sends the message again.
+func (l *Log) EndsByItself(f *messages.FailingWork) bool {
+	kind, key, _ := strings.Cut(f.GetName(), "/")
+	from, to := actors.ActorID{Kind: kind, Key: key}, actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}
+	return f.GetType() == messages.WorkType_WORK_TYPE_SEND && kind != protocol.TopicKind && l.handlesRejection(from, to, f.GetMethod())
+}
+
+// RetriesForever reports whether a task fails for good only if its function decides so.
+func (l *Log) RetriesForever(kind, name string) bool {
+	b := l.behavior(kind)
+	if b == nil {
+		return false
+	}
+	task, ok := b.Work(name)
+	return ok && task.Policy.MaxAttempts == actors.UnlimitedAttempts
+}
 
 // stranded reports whether no program is left that could end some work.
 func (l *Log) stranded(w Work) bool { return l.Stranded != nil && l.Stranded(w) }

@@ -26,7 +26,7 @@ func (c *codec) consumed(n int) {
 	c.data = c.data[n:]
 }
 
-func numbers[T int | ~int64 | uint64](c *codec, fields ...*T) {
+func numbers[T int | ~int32 | ~int64 | uint64](c *codec, fields ...*T) {
 	for _, f := range fields {
 		if !c.decoding {
 			c.data = binary.AppendUvarint(c.data, uint64(*f))

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -35,15 +34,11 @@ func (w *Writer) Observed(behaviors []*actors.Behavior) []*actors.Behavior {
 }
 
 func (w *Writer) executed(x *actors.Execution) {
-	e := &Execution{Actor: x.Actor, Method: x.Input.Method.Name, Input: x.Input, Missing: protocol.Unanswered(x.Err)}
+	e := &Execution{Actor: x.Actor, Method: x.Input.Method.Name, Input: x.Input, Failure: FailureOf(x), Missing: protocol.Unanswered(x.Err)}
 	switch {
-	case e.Missing != nil:
-	case x.Panic != nil:
-		e.Panic = fmt.Sprintf("panic at %s: %v", PanicSite(), x.Panic)
-	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
+	case e.Missing != nil, e.Failure != nil:
+	case RunsAgain(x):
 		return
-	case x.Err != nil:
-		e.Failure = cmp.Or(actors.ToReply(x.Err).GetMessage(), "an error")
 	case !x.Input.Method.Query || x.Input.From.Kind != "":
 		e.Before = x.Before
 		e.After = x.Effects.State

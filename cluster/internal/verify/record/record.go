@@ -70,8 +70,8 @@ type Execution struct {
 	// Before, After and Reply are empty for the query of a client.
 	Before, After, Reply []byte
 	Rejection            *messages.Rejection
-	// Failure or Panic is set if the handler had no effects.
-	Failure, Panic string
+	// Failure is set if the handler had no effects.
+	Failure *Failure
 	// Missing is set if it has ended without these answers.
 	Missing []*protocol.Ask
 }
@@ -80,7 +80,7 @@ func (*Execution) tag() byte { return tagExecution }
 
 func (x *Execution) fields(c *codec) {
 	in := &x.Input
-	texts(c, &x.Actor.Kind, &x.Actor.Key, &x.Method, &x.Failure, &x.Panic, &in.From.Kind, &in.From.Key, &in.CorrelationID, &in.Caller)
+	texts(c, &x.Actor.Kind, &x.Actor.Key, &x.Method, &in.From.Kind, &in.From.Key, &in.CorrelationID, &in.Caller)
 	texts(c, &x.Before, &x.After, &x.Reply, &in.Payload)
 	now := in.Now.UnixNano()
 	numbers(c, &now)
@@ -96,6 +96,11 @@ func (x *Execution) fields(c *codec) {
 	numbers(c, &in.Answers.Waits)
 	askFields(c, &in.Answers.Asks)
 	askFields(c, &x.Missing)
+	if optional(c, &x.Failure) {
+		numbers(c, &x.Failure.Code)
+		c.flag(&x.Failure.Panicked)
+		texts(c, &x.Failure.Text, &x.Failure.Guarantee, &x.Failure.Mistake)
+	}
 	if optional(c, &in.Task) {
 		taskFields(c, in.Task)
 	}
@@ -178,6 +183,9 @@ type Answer struct {
 	Acked, Refused bool
 	Reply          []byte
 	Rejection      *messages.Rejection
+	// Code and Error are those of any other error.
+	Code  actors.Code
+	Error string
 	// Index is the entry of a command's receipt, of a live query's cursor, or of a stale read's state.
 	Index uint64
 	// Lag is the maximum age of a stale read's state.
@@ -195,5 +203,7 @@ func (a *Answer) fields(c *codec) {
 	c.flag(&a.Acked)
 	c.flag(&a.Refused)
 	texts(c, &a.Reply, &a.Session)
+	numbers(c, &a.Code)
+	texts(c, &a.Error)
 	message(c, &a.Rejection)
 }

@@ -49,13 +49,13 @@ func TestEventsAreReadAsWritten(t *testing.T) {
 		&Entry{Node: 1, Partition: 2, Index: 3, Term: 4, Data: bytes.Repeat(awkward, chunkBytes/4)},
 		&Execution{
 			Actor: id, Method: "M", Before: []byte("b"), After: awkward,
-			Reply: []byte("r"), Failure: "f", Panic: "p", Input: actors.Input{
+			Reply: []byte("r"), Failure: &Failure{actors.CodeInvalid, "f", true, "g", "m"}, Input: actors.Input{
 				Payload: []byte("q"), Now: time.Unix(5, 6), Seed: 1 << 63, From: id, CorrelationID: "c", Caller: "ann", Task: &task,
 			},
 		},
 		&Attempt{Task: task, Ended: true, Payload: []byte("p"), Error: "e"},
 		&Call{ID: 1, Client: -2, Actor: id, Method: "M", Payload: []byte("p"), Caller: "ann", Live: true, Index: 3},
-		&Answer{ID: 1, Acked: true, Refused: true, Reply: []byte("r"), Index: 2, Session: []byte("s")},
+		&Answer{ID: 1, Acked: true, Refused: true, Reply: []byte("r"), Index: 2, Session: []byte("s"), Code: 9, Error: "e"},
 	}
 	for _, e := range events {
 		w.Write(e)

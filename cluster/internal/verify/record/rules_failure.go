@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -10,13 +11,81 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ChangedByQuery reports whether an execution is that of a query that changed its state.
-func ChangedByQuery(x *actors.Execution) bool {
-	return errors.Is(x.Err, protocol.ErrQueryChangedState)
+// Guarantees that a handler violates by the way in which it fails.
+const (
+	NoRuntimeErrors      = "handlers have no runtime errors"
+	TextStaysValid       = "text stays valid UTF-8"
+	QueriesChangeNothing = "queries change nothing"
+	EffectsAreValid      = "turns have valid effects"
+)
+
+// Failure is the end of a handler's run that has neither a reply nor a rejection.
+type Failure struct {
+	// Code is that of the caller's error, and Text its message.
+	Code     actors.Code
+	Text     string
+	Panicked bool
+	// Guarantee is set if the failure is a bug of the program. Mistake then describes it.
+	Guarantee, Mistake string
 }
+
+// RunsAgain reports whether a run is no outcome, because the engine repeats it: it has yielded, or it waits for answers.
+func RunsAgain(x *actors.Execution) bool {
+	return protocol.Unanswered(x.Err) != nil || errors.Is(x.Err, protocol.ErrYielded)
+}
+
+// FailureOf returns how a run has failed; nil if it has not, or if it [RunsAgain]. Simulations and chaos runs both judge
+// by it. Call it on the handler's goroutine, whose stack shows where a panic came from.
+func FailureOf(x *actors.Execution) *Failure {
+	if x.Panic == nil && (x.Err == nil || RunsAgain(x)) {
+		return nil
+	}
+	f := &Failure{Code: actors.CodeFailed, Panicked: x.Panic != nil}
+	if f.Panicked {
+		f.Text = fmt.Sprintf("panic at %s: %v", PanicSite(), x.Panic)
+	} else {
+		reply := actors.ToReply(x.Err)
+		f.Code = reply.GetCode()
+		f.Text = cmp.Or(reply.GetMessage(), "an error")
+	}
+	if !isOutOfOrder(x.Input.Atomic) {
+		f.Guarantee, f.Mistake = mistakeOf(x, f)
+	}
+	return f
+}
+
+// isOutOfOrder reports whether a transaction runs its sends in another order than its handlers made them. After a failure, it
+// starts again in their order, in which an earlier actor may reject the request first.
+func isOutOfOrder(send *messages.AtomicSend) bool {
+	return send.GetOvertakes() || slices.ContainsFunc(send.GetRest(), (*messages.Send).GetOvertakes)
+}
+
+func mistakeOf(x *actors.Execution, f *Failure) (guarantee, text string) {
+	m := x.Input.Method
+	_, misused := errors.AsType[protocol.MisuseError](x.Err)
+	switch {
+	case f.Panicked && IsAccident(x.Panic):
+		return NoRuntimeErrors, fmt.Sprintf("%s{%s} of %s panics at %s: %v",
+			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, PanicSite(), x.Panic)
+	case MadeInvalidText(x):
+		return TextStaysValid, f.Text + ". Cut text between characters, and keep binary data in bytes fields"
+	case errors.Is(x.Err, protocol.ErrQueryChangedState):
+		return QueriesChangeNothing, fmt.Sprintf("%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
+	case misused:
+		return EffectsAreValid, f.Text
+	case f.Code == actors.CodeInvalid && errors.Unwrap(x.Err) == nil: // with a cause, the request did not decode
+		return EffectsAreValid, f.Text + InvalidAdvice
+	}
+	return "", ""
+}
+
+// InvalidAdvice follows the error of a turn that a node refuses as invalid.
+const InvalidAdvice = ". Fix the handler, or return actors.Reject if the request is at fault"
 
 // PanicSite returns the file and line of the panic that the calling goroutine is handling. For a panic in the
 // standard library, it returns those of the caller.

@@ -118,7 +118,7 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 		return
 	}
 	method, ok := r.behaviors[kind].Work(name)
-	if !ok || (end != nil && (isRejection(end.GetError()) || r.retriesForever(kind, name))) {
+	if !ok || (end != nil && (isRejection(end.GetError()) || r.log.RetriesForever(kind, name))) {
 		return // the outcome is known, and a new attempt needs a new key
 	}
 	change := newValue(method.Request, earlier.GetPayload(), task.GetPayload(), func() *inputs { return r.inputsUntil(t) })

@@ -3,7 +3,6 @@ package warnings
 import (
 	"fmt"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
@@ -58,7 +57,7 @@ func (c *checker) lostRejection(t *committed.Turn) {
 func (c *checker) lostFailure(t *committed.Turn) {
 	name := t.Task().GetName()
 	failure := t.Message.GetCause().GetWork().GetError()
-	if t.Origin.Method == "" || (c.retriesForever(t.Actor.Kind, name) && failure.GetMessage() == explore.TaskFailure) {
+	if t.Origin.Method == "" || (c.log.RetriesForever(t.Actor.Kind, name) && failure.GetMessage() == explore.TaskFailure) {
 		return
 	}
 	c.warn(t.Actor, coverage.Warning{
@@ -66,10 +65,4 @@ func (c *checker) lostFailure(t *committed.Turn) {
 		Text: coverage.Task(t.Actor.Kind, name) + " failed, and no command handled that",
 		Fix:  "Pass actors.IfFailed where the task starts.",
 	})
-}
-
-// retriesForever reports whether a task fails only if its function decides so.
-func (c *checker) retriesForever(kind, name string) bool {
-	task, ok := c.behaviors[kind].Work(name)
-	return ok && task.Policy.MaxAttempts == actors.UnlimitedAttempts
 }

@@ -8,7 +8,6 @@ package warnings
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
@@ -63,11 +62,8 @@ func Check(log *committed.Log, seed uint64) {
 // Discarded warns about work that an operator had to discard. A send with IfRejected would have ended by itself.
 func Discarded(log *committed.Log, seed uint64, f *messages.FailingWork) {
 	actor := actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}
-	if f.GetType() == messages.WorkType_WORK_TYPE_SEND {
-		kind, key, _ := strings.Cut(f.GetName(), "/")
-		if log.HandlesRejection(actors.ActorID{Kind: kind, Key: key}, actor, f.GetMethod()) {
-			return
-		}
+	if log.EndsByItself(f) {
+		return
 	}
 	check(log, seed, func(c *checker) {
 		c.warn(actor, coverage.Warning{
