@@ -41,7 +41,8 @@ func (w *World) attempt(work *failingWork) {
 
 func (w *World) tryOnce(work *failingWork) (ended bool) {
 	reply := work.try()
-	work.reason, work.triedAt = reply.GetMessage(), w.changes
+	work.reason = reply.GetMessage()
+	work.triedAt = w.changes
 	return isDurable(reply)
 }
 
@@ -161,6 +162,7 @@ func (w *World) requireNoFailingWork() {
 	}
 	if len(problems) > 0 {
 		w.t.Errorf("actorstest: work still fails at the end of the test; a cluster would keep it for an operator:\n  %s\n"+
-			"Fix the code. If the test causes this on purpose, call World.DeleteActor for the failing actor", strings.Join(problems, "\n  "))
+			"Fix the code. If the test causes this on purpose, call World.DeleteActor for the failing actor",
+			strings.Join(problems, "\n  "))
 	}
 }

@@ -134,7 +134,8 @@ func (w *World) deliver(s *Send) error {
 		w.rejected(s, reply.GetRejection())
 	default:
 		s.Failures++
-		s.reason, s.triedAt = reply.GetMessage(), w.changes
+		s.reason = reply.GetMessage()
+		s.triedAt = w.changes
 		if s.keepsFailing() && s.endsByItself() {
 			w.t.Logf("%s failed %d times and ends as rejected: %s", s, s.Failures, s.reason)
 			w.rejected(s, failedRejection(s.reason))

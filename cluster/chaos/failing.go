@@ -29,11 +29,11 @@ func (r *run) checkFailing() (found, waited bool) {
 type healedCluster struct{ *run }
 
 func (c healedCluster) Failing(retry bool) (list []*messages.FailingWork) {
-	method, path := http.MethodGet, fmt.Sprint(apitypes.FailingPath, "?limit=", failing.ListedMax)
+	method, path := http.MethodGet, apitypes.FailingPath+"?limit="
 	if retry {
-		method, path = http.MethodPost, fmt.Sprint(apitypes.FailingPath, "/retry?all=true&limit=", failing.ListedMax)
+		method, path = http.MethodPost, apitypes.FailingPath+"/retry?all=true&limit="
 	}
-	view, err := c.askFailing(method, path)
+	view, err := c.askFailing(method, fmt.Sprint(path, failing.ListedMax))
 	if err != nil && c.checker != nil { // without a record, the nodes may be too old for the route
 		c.noVerdict = fmt.Sprintf("the cluster does not list its failing work: %v", err)
 	}

@@ -82,7 +82,8 @@ func (t *taskRecord) work() Work { return Work{By: t.by, Task: t.task} }
 // send only informs the topic, which sends the message again.
 func (l *Log) EndsByItself(f *messages.FailingWork) bool {
 	kind, key, _ := strings.Cut(f.GetName(), "/")
-	from, to := actors.ActorID{Kind: kind, Key: key}, actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}
+	from := actors.ActorID{Kind: kind, Key: key}
+	to := actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}
 	return f.GetType() == messages.WorkType_WORK_TYPE_SEND && kind != protocol.TopicKind && l.handlesRejection(from, to, f.GetMethod())
 }
 
