@@ -48,6 +48,23 @@ function adaptLinks(md: MarkdownRenderer): void {
   });
 }
 
+/** Replaces a paragraph that is a linked animation by a Recording, which a reader can pause. Its still has the suffix -still. */
+function adaptRecordings(md: MarkdownRenderer): void {
+  md.core.ruler.push("recordings", ({ tokens }) => {
+    for (const paragraph of tokens) {
+      const [link, image] = paragraph.children ?? [];
+      const source = image?.attrGet("src");
+      if (link?.attrGet("class") !== "playground" || !source) continue;
+      const picture = (file: string) => `<img src="./${file}" alt="${md.utils.escapeHtml(image.content)}">`;
+      link.type = "html_inline";
+      link.content =
+        `<Recording href="${link.attrGet("href")}"><template #moving>${picture(source)}</template>` +
+        `<template #still>${picture(source.replace(".webp", "-still.webp"))}</template></Recording>`;
+      paragraph.children = [link];
+    }
+  });
+}
+
 function adaptCode(md: MarkdownRenderer): void {
   const { fence, code_inline: inline } = md.renderer.rules;
   md.renderer.rules.fence = (tokens, i, ...rest) =>
@@ -78,7 +95,7 @@ export default defineConfig({
   markdown: {
     anchor: { slugify },
     attrs: { disable: true }, // braces are text on GitHub
-    config: (md) => md.use(adaptLinks).use(adaptCode).use(keepFiguresTogether),
+    config: (md) => md.use(adaptLinks).use(adaptRecordings).use(adaptCode).use(keepFiguresTogether),
   },
   themeConfig: {
     nav: [

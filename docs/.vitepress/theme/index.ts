@@ -22,9 +22,29 @@ const Diagram = defineComponent({
   },
 });
 
+/** Shows an animation or its still, because a browser can't pause an image. It starts by itself unless the reader wants less motion. */
+const Recording = defineComponent({
+  props: { href: { type: String, required: true } },
+  setup(props, { slots }) {
+    const playing = ref(false);
+    onMounted(() => {
+      playing.value = !matchMedia("(prefers-reduced-motion: reduce)").matches;
+    });
+    const toggle = () => {
+      playing.value = !playing.value;
+    };
+    return () =>
+      h("span", { class: "recording" }, [
+        h("a", { class: "playground", href: props.href, target: "_self" }, playing.value ? slots.moving?.() : slots.still?.()),
+        h("button", { type: "button", onClick: toggle }, playing.value ? "Stop the recording" : "Play the recording"),
+      ]);
+  },
+});
+
 export default {
   extends: DefaultTheme,
   enhanceApp({ app }) {
     app.component("Diagram", Diagram);
+    app.component("Recording", Recording);
   },
 } satisfies Theme;
