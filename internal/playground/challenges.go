@@ -76,7 +76,13 @@ const triesMax = 12
 // attemptAt returns a script that follows the hint of another's challenge, on its cluster. Each try has its own timing.
 func attemptAt(s Script, try int) Script {
 	// The pauses are in ticks, and long enough for a visitor to follow.
-	const first, between, down, frozen, recovery = 20, 5, 15, 35, 45
+	const (
+		first    = 20
+		between  = 5
+		down     = 15
+		frozen   = 35
+		recovery = 45
+	)
 	s.commands, s.trace = nil, ""
 	tick := first + try
 	give := func(verb string, node, pause int) {

@@ -110,7 +110,8 @@ func (n *narrator) command(c command, before []node) {
 			nodeName(len(before)))
 		return
 	}
-	was, is := before[c.node], n.m.node(c.node)
+	was := before[c.node]
+	is := n.m.node(c.node)
 	led := slices.DeleteFunc(slices.Clone(was.Masters), func(p uint64) bool { return p == 0 || slices.Contains(was.Replaced, p) })
 	silence := ""
 	if n.m.replicas > 1 && !was.Paused && !was.Isolated {

@@ -42,7 +42,8 @@ func randomScript(t *testing.T, lab, defect string, seed int) Script {
 	s := scriptOf(t, fmt.Sprintf("%s/%d/%s//0/", lab, seed, defect))
 	var remedies []string
 	for range 30 {
-		verb, node := verbs[random.IntN(len(verbs))], nodeName(random.IntN(4))
+		verb := verbs[random.IntN(len(verbs))]
+		node := nodeName(random.IntN(4))
 		action := verb
 		switch {
 		case random.IntN(4) < len(remedies):
@@ -143,8 +144,10 @@ func (s story) holdsFor(text string, matches func(id uint64) bool) bool {
 
 func (s story) supports(text string) bool {
 	name := nodeInText.FindString(text)
-	now, before := s.now(), s.before()
-	is, was := now.node(name), before.node(name)
+	now := s.now()
+	before := s.before()
+	is := now.node(name)
+	was := before.node(name)
 	has := func(part string) bool { return strings.Contains(text, part) }
 	led := s.holdsFor(text, func(id uint64) bool { return slices.Contains(was.Masters, id) && !slices.Contains(was.Replaced, id) })
 	// A node that gives up its data stops and starts by itself, perhaps in the tick of a command.
@@ -271,7 +274,8 @@ func (s story) wrongOutage() string {
 
 // wrongHop checks the hops that are new or changed in this frame.
 func (s story) wrongHop() string {
-	c, old := s.now().Call, s.before().Call
+	c := s.now().Call
+	old := s.before().Call
 	charges := 0
 	for i, h := range c.Hops {
 		if strings.Contains(h.Text, "which charges the order") && !strings.Contains(h.Text, "discarded") {
@@ -306,7 +310,8 @@ func (s story) possible(h hop) bool {
 		met := !slices.ContainsFunc(h.From, func(from string) bool {
 			sender, _, _ := strings.Cut(from, "/")
 			return sender != name && !s.lately(s.tick-s.now().Call.Tick+1, func(f *frame) bool {
-				a, b := f.node(sender), f.node(name)
+				a := f.node(sender)
+				b := f.node(name)
 				return a.Running && b.Running && !a.Isolated && !b.Isolated
 			})
 		})

@@ -296,7 +296,8 @@ func (u *user) observeLog(s simview.Step) {
 
 // stored reports a slave that has confirmed the entry. Those of one tick share a hop, even if the user has the answer by then.
 func (u *user) stored(slave int) {
-	e, now := u.execution, u.m.w.Now()
+	e := u.execution
+	now := u.m.w.Now()
 	joins := len(e.slaves) > 0 && now-e.copyTime < tickTime
 	if !joins && (e.committed || !u.waits()) {
 		return

@@ -61,7 +61,8 @@ func (e *Env) ObserveAt(partition uint64, name string, index uint64, actor, deta
 // ObserveRequest reports a step of one request.
 func (e *Env) ObserveRequest(req *call.Request, step Event) {
 	if o := e.Cfg.Observe; o != nil {
-		step.Term, step.Request = e.Term, req.Call.GetRequest()
+		step.Term = e.Term
+		step.Request = req.Call.GetRequest()
 		o(step)
 	}
 }
