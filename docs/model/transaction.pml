@@ -6,12 +6,24 @@
  * late and repeatedly, handlers may reject, and two masters fail at any step. A send waits at an older lock until
  * its transaction is hurried. The model also asserts that the oldest transaction never starts again.
  *
+ * With DEADLINES, a receiver may refuse any send that has not run, because it is late. That also ends every deadlock, so the
+ * model is checked without it too.
+ *
  * It covers neither 'ringmaster recover', which loses committed entries, nor gates, which only delay a start.
  */
 #define ACTORS 3
 #define TXS 2
 #define ATTEMPTS 2
 
+#ifndef DEADLINES
+#define DEADLINES 0
+#endif
+#ifndef LATE_UNLOGGED
+#define LATE_UNLOGGED 0
+#endif
+#ifndef LATE_THOUGH_PREPARED
+#define LATE_THOUGH_PREPARED 0
+#endif
 #ifndef CONFLICT_UNLOGGED
 #define CONFLICT_UNLOGGED 0
 #endif
@@ -46,6 +58,7 @@
 #define OK 1
 #define REJECTED 2
 #define CONFLICT 3
+#define LATE 4
 
 /* The number of an atomic send: its transaction, its attempt from 1, and its receiver's position. */
 #define id(t, n, p) (((t) * ATTEMPTS + (n) - 1) * ACTORS + (p))
@@ -127,7 +140,7 @@ inline checkQueries() {
 
 #define begins(t) \
   :: d_step { \
-    (attempt[t] == 0 || outcome[t] == CONFLICT && attempt[t] < ATTEMPTS) && \
+    (attempt[t] == 0 || (outcome[t] == CONFLICT || outcome[t] == LATE) && attempt[t] < ATTEMPTS) && \
     !locked(actorAt(t, 0)) && !actor[actorAt(t, 0)].readLock -> \
     attempt[t]++; outcome[t] = NONE; prepare(t, attempt[t], 0) \
   }
@@ -154,6 +167,17 @@ inline checkQueries() {
     checkQueries() \
   }
 
+/* The receiver logs the refusal of a late send as its answer, whether or not its actor is locked. */
+#define late(t, n, p) \
+  :: d_step { \
+    DEADLINES && sent[id(t, n, p)] && n >= low[t * ACTORS + p] && answer[id(t, n, p)] == NONE && reply[id(t, n, p)] == NONE && \
+    (!runs(t, n, p) || LATE_THOUGH_PREPARED) -> \
+    low[t * ACTORS + p] = n; \
+    logAnswer(id(t, n, p), LATE); \
+    answer[id(t, n, p)] = (LATE_UNLOGGED -> NONE : LATE); \
+    checkQueries() \
+  }
+
 /* A send hurries the younger transaction that it waits for. A hurried turn passes that on to its transaction's next turn. */
 #define hurries(t, p) \
   :: d_step { \
@@ -163,7 +187,8 @@ inline checkQueries() {
     actor[actorAt(t, p)].hurried = true \
   }
 
-#define receiver(t, p) hurries(t, p) arrives(t, 1, p, 0) arrives(t, 1, p, 1) arrives(t, 2, p, 0) arrives(t, 2, p, 1)
+#define receiver(t, p) \
+  hurries(t, p) late(t, 1, p) late(t, 2, p) arrives(t, 1, p, 0) arrives(t, 1, p, 1) arrives(t, 2, p, 0) arrives(t, 2, p, 1)
 
 #define master(a) \
   :: d_step { locked(a) && (!sent[nextSend(a)] || actor[a].unsent) -> sent[nextSend(a)] = true; actor[a].unsent = false } \
