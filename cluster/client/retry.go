@@ -15,6 +15,8 @@ const (
 	// doubles. The minimum is one sweepInterval, the precision of parked calls.
 	backoffMin = 20 * time.Millisecond
 	backoffMax = time.Second
+	// lastAttemptTime is what an attempt after a refusal for overload needs, or a quarter of the call's timeout if that is less.
+	lastAttemptTime = 500 * time.Millisecond
 	// sweepInterval is how often the client checks parked calls and deadlines. One periodic check
 	// is cheaper than a timer for each call.
 	sweepInterval = 20 * time.Millisecond
@@ -43,6 +45,10 @@ func (c *Client) retryRefused(op *operation, from *peer, r *messages.Reply) {
 		op.avoid = nil // another node would forward the call to the same master
 		wait := time.Duration(r.GetRetryAfterMs()) * time.Millisecond
 		pause = max(pause, wait+rand.N(wait/2+1)) // jitter must not shorten it
+		// An attempt that is under way at the deadline would turn a call that did not run into an unknown outcome.
+		if left := time.Duration(op.deadline - c.now()); left-pause < min((left+time.Since(op.created))/4, lastAttemptTime) {
+			pause = max(pause, left)
+		}
 	default:
 		c.forgetMaster(op.partition, from)
 		if c.opts.failFast {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -37,8 +38,16 @@ type Request struct {
 	AskBytes int
 	// ResultBytes is the memory of its turn's result, likewise.
 	ResultBytes int
+	// InProgress is set while the master counts it toward its window.
+	InProgress InProgress
 
 	answered atomic.Bool
+}
+
+// InProgress has the steady time from which a master works on a call, and how long that may take on a master that is not congested.
+type InProgress struct {
+	Since int64
+	Quick time.Duration
 }
 
 // EarlierRuns is what the next run of a handler gets from the runs that have waited for answers.

@@ -30,19 +30,24 @@ func (c *Costs) Late(limit WaitLimit, m *actors.Method, now int64, beyond time.D
 	if limit.Grace == 0 || now <= limit.Grace {
 		return false
 	}
-	if c != nil && c.methods[m] != nil {
-		now += c.methods[m].mean.Load()
-	}
-	return now+int64(beyond) > limit.EndBy
+	return now+int64(c.Mean(m)+beyond) > limit.EndBy
 }
 
-// The pause before a retry is at least pauseMin and at most pauseMax. A caller with less than pauseAll left pauses for all of it.
-const pauseMin, pauseAll, pauseMax = 50 * time.Millisecond, time.Second, 2 * time.Second
+// Mean returns the recent duration of a method's handler; 0 if it is not known.
+func (c *Costs) Mean(m *actors.Method) time.Duration {
+	if cost := c.of(m); cost != nil {
+		return time.Duration(cost.mean.Load())
+	}
+	return 0
+}
+
+// A caller with less than pauseAll left pauses for all of it, and for pauseSlack more, because its own deadline may be a little later.
+const pauseSlack, pauseAll, pauseMax = 100 * time.Millisecond, time.Second, 2 * time.Second
 
 // LatePause returns the pause in milliseconds for a caller that has met a queue as long as its deadline. Quick retries would only
 // take processor time from that queue. And a retry at the last moment would turn the refusal into an unknown outcome.
 func LatePause(left time.Duration) uint32 {
-	return uint32(min(max(left/2, min(left, pauseAll), pauseMin), pauseMax).Milliseconds())
+	return uint32(min(max(left/2, min(max(left, 0), pauseAll)+pauseSlack), pauseMax).Milliseconds())
 }
 
 // LateReply refuses a call that can't end in the time that its caller has left.

@@ -25,6 +25,7 @@ const (
 	TopicPace
 	UndeliveredSends
 	Quarantine
+	Congestion
 	Deadline
 	Busy
 	Transaction
@@ -123,6 +124,13 @@ var table = [Count]rule{
 		// Sends, timers and tasks become failing work instead.
 		appliesTo:   Command | Repair,
 		overtakenBy: turns,
+	},
+	Congestion: {
+		reason:     "waits while its master has too many calls in progress, and is refused if that takes too long for Deadline",
+		releasedBy: "Master.admitWaiting, as they commit",
+		// Deletions and repairs wait only to keep the order of a client's calls.
+		appliesTo:   Query | Command | Deletion | Repair,
+		overtakenBy: turns &^ (Query | Command | Deletion | Repair),
 	},
 	Deadline: {
 		reason:      "is refused because the work ahead of it would outlast its caller's deadline",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
@@ -49,8 +50,9 @@ type activation struct {
 	pt *apply.Partition
 	// warm is set while the actor is activated, and continues from its own state.
 	warm bool
-	// slow is set if the actor's last handler took a tick or longer.
-	slow bool
+	// slow is set if the actor's last handler took a tick or longer. worked is the time of all handlers of its last batch.
+	slow   bool
+	worked time.Duration
 	// behindTasks is set while the activation is in runner.behindTasks.
 	behindTasks bool
 	// needsBytes is set while the activation is in runner.behindResults.

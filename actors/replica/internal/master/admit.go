@@ -65,11 +65,13 @@ func (m *Master) noteBlocked() {
 	}
 }
 
-// Pending is the number of unanswered requests, without those that wait for a transaction or for answers. These may
-// need this group to serve again.
+// Pending is the number of unanswered requests, without those that wait for a transaction, for answers or for room. These
+// may need this group to serve again.
 func (m *Master) Pending() int {
 	// A question for an outcome may concern one of the waiting requests, and would then wait as long.
-	if waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests() + m.asks.waitingRequests(); waiting > 0 {
+	waiting := m.transactions.waitingRequests() + m.crowds.waitingRequests() + m.asks.waitingRequests() +
+		m.ledger.congestion.waitingRequests()
+	if waiting > 0 {
 		return m.ledger.pending - waiting - len(m.dedup.outcomes)
 	}
 	return m.ledger.pending
@@ -170,14 +172,22 @@ func (m *Master) admitTurn(t *turn) {
 		m.reads.answerError(t, problem)
 		return
 	}
+	if !m.ledger.congestion.holds(t, b) {
+		m.queueTurn(t, b)
+	}
+}
+
+// queueTurn passes a turn that may run to its actor.
+func (m *Master) queueTurn(t *turn, b *actors.Behavior) {
+	req, id, isQuery := t.req, t.actor(), t.Query()
 	if t.mayOvertake(guard.Busy) {
 		if a := m.active.pool.Get(id); m.runner.overtakes(a, req) {
-			m.runner.queryCommitted(a, req, method)
+			m.runner.queryCommitted(a, req, t.Method)
 			return
 		}
 	}
 	if req.Evaluation {
-		t.read = m.reads.arriveEvaluation(c)
+		t.read = m.reads.arriveEvaluation(req.Call)
 	} else if isQuery && t.readLock() != nil {
 		t.read = m.reads.arriveConfirmed() // the end of the lock asks the majority
 	} else if isQuery {

@@ -295,6 +295,9 @@ func (as *asks) ticked() {
 	as.advance()
 	ended := func(w *askWait) bool { return w.turns == nil }
 	as.waits = slices.DeleteFunc(as.waits, ended)
+	for t := range as.waiting {
+		as.ledger.congestion.excludeAfter(briefTime, t.req)
+	}
 	for id, waits := range as.expiring {
 		as.expiring[id] = slices.DeleteFunc(waits, ended)
 		if len(as.expiring[id]) == 0 {

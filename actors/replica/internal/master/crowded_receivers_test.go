@@ -26,6 +26,7 @@ func (g *groups) crowd(key, plan string) {
 	finish := g.of(key).occupy(key)
 	g.startWithin(time.Minute, plan)
 	g.wait(crowdedWait + 50*time.Millisecond)
+	g.of(key).activeCounter(key).worked = crowdedWait // the test's handlers take no time
 	finish()
 	g.settle()
 }
@@ -56,6 +57,16 @@ func TestExcessWaitsForACrowdedReceiverWithoutLocksOrEntries(t *testing.T) {
 			g.wantValue(203, c.slow)
 		})
 	}
+}
+
+func TestWaitForTheLoopCrowdsNoReceiver(t *testing.T) {
+	g := newGroups(t, shared.Limits{})
+	finish := g.of("c1").occupy("c1")
+	g.startWithin(time.Minute, "a0: c1")
+	g.wait(2 * crowdedWait)
+	finish()
+	g.settle()
+	wantExactly(t, "crowded receivers", len(g.of("a0").crowds.receivers), 0)
 }
 
 func TestReceiverIsCrowdedOnlyForAWhile(t *testing.T) {

@@ -173,6 +173,7 @@ func (v *visit) Deliver() {
 	}
 	if entered := (&messages.GateEntered{}); proto.Unmarshal(v.reply.GetPayload(), entered) == nil && entered.GetWaited() {
 		v.prolong()
+		cs.ledger.congestion.exclude(turns[0].req) // the wait says nothing about the window
 	}
 	// After any other error, the turn runs without its gate, which affects only speed.
 	if turns[0].deadline != 0 && code == messages.Code_CODE_OVERLOADED {
@@ -208,6 +209,9 @@ func (v *visit) leave() {
 
 func (cs *crowds) ticked() {
 	cs.visits = slices.DeleteFunc(cs.visits, func(v *visit) bool { return v.turns == nil })
+	for _, v := range cs.visits {
+		cs.ledger.congestion.excludeAfter(briefTime, v.turns[0].req)
+	}
 	cs.forgetReceivers()
 }
 

@@ -73,9 +73,14 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 	return left < 0
 }
 
+// mayBeLate reports whether a deadline applies to a turn that has one.
+func (t *turn) mayBeLate() bool {
+	return t.subjectTo(guard.Deadline) && !actors.ReservedKind(t.req.Call.GetKind())
+}
+
 // limitWait sets the limit of a turn that joins the queue of its actor.
 func (rn *runner) limitWait(t *turn) {
-	if (t.deadline == 0 && t.Atomic == nil) || !t.subjectTo(guard.Deadline) || actors.ReservedKind(t.req.Call.GetKind()) {
+	if (t.deadline == 0 && t.Atomic == nil) || !t.mayBeLate() {
 		return
 	}
 	now, tick := rn.env.Cfg.Steady(), rn.env.Cfg.Limits.Tick
@@ -139,8 +144,8 @@ func (rn *runner) refuseOverdue(a *activation) {
 			return true
 		}
 		rn.env.Reached("a late atomic send was refused")
-		rn.contention.endWait(a.ID, t)
 		rn.crowds.endWait(a, t, true)
+		rn.contention.endWait(a.ID, t)
 		// The caller may not be allowed to know the actor's key.
 		why := abortOf(messages.Abort_ABORT_BUSY, "an actor of the kind "+a.ID.Kind+" has more work than can end in time; retry later")
 		why.Code = lateCode

@@ -52,11 +52,11 @@ func TestQueueRefusesTransactionsThatWouldBeLate(t *testing.T) {
 	}{
 		"short queue":           {shortQueue, 0, "Move", 1, 0, "waits"},
 		"just in time":          {5, 0, "Move", 2000, 0, "waits"},
-		"just too late":         {5, 0, "Move", 1999, 1000, "OVERLOADED"},
+		"just too late":         {5, 0, "Move", 1999, 1100, "OVERLOADED"},
 		"behind quick commands": {5, 20, "Move", 2000, 0, "waits"},
 		"no deadline":           {5, 0, "Move", 0, 0, "waits"},
 		"no transaction":        {5, 0, "Add", 1, 0, "waits"},
-		"shortest pause":        {5, 0, "Move", 1, 50, "OVERLOADED"},
+		"shortest pause":        {5, 0, "Move", 1, 101, "OVERLOADED"},
 		"longest pause":         {30, 0, "Move", 10_000, 2000, "OVERLOADED"},
 	} {
 		t.Run(name, func(t *testing.T) {

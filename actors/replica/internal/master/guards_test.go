@@ -36,6 +36,7 @@ var guardCells = [guard.Count]struct {
 	guard.TopicPace:        {". ... ..... . ...+. .... .", ". +++ +++++ + +++++ ++++ +", guardCell.topicPace},
 	guard.UndeliveredSends: {". ... +.... . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.undeliveredSends},
 	guard.Quarantine:       {". ... +.+.. . ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.quarantine},
+	guard.Congestion:       {". +.. +++.. . ..... .... .", ". .++ ...++ + +++++ ++++ +", guardCell.congestion},
 	guard.Deadline:         {". +.+ +.... + ..... .... .", ". +++ +++++ + +++++ ++++ +", guardCell.deadline},
 	guard.Busy:             {". +++ +++++ + +++++ ++++ +", ". +++ ..... . ..... .... .", guardCell.busy},
 	guard.Transaction:      {". +++ +++++ + +++++ ++++ +", ". +++ ..... + ..... .... .", guardCell.transaction},
@@ -258,6 +259,11 @@ func (c guardCell) quarantine() bool {
 	}
 	c.turn.Method, _ = c.act.Behavior.Method(map[bool]string{true: "Get", false: "Add"}[c.turn.Query()]) // metrics need a real one
 	return c.runner.quarantined(c.act.ID, c.turn) != nil
+}
+
+func (c guardCell) congestion() bool {
+	c.ledger.congestion.inProgress = windowStart
+	return c.ledger.congestion.holds(c.turn, c.act.Behavior)
 }
 
 func (c guardCell) deadline() bool {

@@ -53,7 +53,7 @@ func TestCommandBehindASlowTurnIsRefusedInTime(t *testing.T) {
 	wantStatuses(t, "waits waits", late, retry)
 	f.ticks(1)
 	wantStatuses(t, "OVERLOADED OVERLOADED waits waits", late, retry, patient, send)
-	wantExactly(t, "pause", late.GetRetryAfterMs(), 200)
+	wantExactly(t, "pause", late.GetRetryAfterMs(), 300)
 	finish()
 	wantStatuses(t, "102 106", patient, send)
 	wantProtoText(t, f.env.Transactions.Report(), "")

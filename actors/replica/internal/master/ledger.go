@@ -26,7 +26,8 @@ type ledger struct {
 	// askBytes is their part of shared.Totals.Asks.
 	askBytes int
 	// results counts their large results.
-	results *turns.ResultAccount
+	results    *turns.ResultAccount
+	congestion congestion
 	// parts is indexed by offset. It includes partitions that were split off in this term.
 	parts []part
 }
@@ -76,7 +77,7 @@ type turn struct {
 }
 
 func newLedger(env *shared.Env, log Log, partitions []*apply.Partition) ledger {
-	l := ledger{env: env, log: log, term: env.Term}
+	l := ledger{env: env, log: log, term: env.Term, congestion: congestion{env: env, window: windowStart}}
 	for _, pt := range partitions {
 		l.parts = append(l.parts, part{Partition: pt})
 	}
@@ -98,6 +99,7 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
+	l.congestion.exclude(req)
 	l.addLarge(-largeBytes(req))
 	if req.AskBytes > 0 {
 		l.setAskBytes(req, 0)
@@ -182,6 +184,9 @@ func (l *ledger) startFiring(partition uint64, id actors.ActorID, fired *message
 
 // answer ends a request.
 func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
+	if code := reply.GetCode(); code == messages.Code_CODE_OK || code == messages.Code_CODE_REJECTED {
+		l.congestion.measure(req)
+	}
 	l.finished(req)
 	reply.Partition = l.env.PartitionOf(req)
 	reply.Term = l.term

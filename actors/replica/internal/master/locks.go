@@ -94,8 +94,8 @@ func (rn *runner) mayWait(a *activation, t *turn) bool {
 	if t.Atomic == nil || rn.sendMayWait(a, t) {
 		return true
 	}
-	rn.contention.addConflict(a.ID, t)
 	rn.crowds.endWait(a, t, false)
+	rn.contention.addConflict(a.ID, t)
 	rn.refuseSend(a, t, abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked"))
 	return false
 }

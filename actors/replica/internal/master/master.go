@@ -124,6 +124,7 @@ type Result interface{ Deliver() }
 func (m *Master) Work() {
 	m.admitEarly()
 	m.transactions.advance()
+	m.admitWaiting()
 	m.asks.advance()
 	m.passReceipts()
 	m.advanceTasks()
@@ -174,6 +175,8 @@ func (m *Master) sweep() {
 	m.gates.ticked()
 	m.crowds.ticked()
 	m.asks.ticked()
+	m.runner.refuseWaiting()
+	m.admitWaiting()
 }
 
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.

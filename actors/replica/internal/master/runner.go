@@ -92,6 +92,9 @@ func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	if rn.replacesRecalled(a, t) || rn.refuseLate(a, t) || (a.locked() && !rn.mayWait(a, t)) {
 		return
 	}
+	if a.running == nil && !a.locked() && len(a.queue) == 0 {
+		rn.countInProgress(t) // it may have to wait for the actor's state
+	}
 	a.queue = append(a.queue, t)
 	rn.start(a)
 }
@@ -165,11 +168,12 @@ func (rn *runner) start(a *activation) {
 		run.Turns[i].HasTasks = a.version == 0 && a.watchNeedsTasks(t) && rn.tasks.Has(a.pt, a.ID)
 		run.Turns[i].Trace = t.req.Call.GetTrace()
 		run.Turns[i].Limit = rn.limitNow(t)
-		rn.contention.endWait(a.ID, t)
 		rn.crowds.endWait(a, t, false)
+		rn.contention.endWait(a.ID, t)
+		rn.countInProgress(t)
 		rn.plantedCallerOfBatch(run, i)
 	}
-	a.running, a.effectBytes = run, 0
+	a.running, a.effectBytes, a.worked = run, 0, 0
 	rn.active.pool.Start(a, rn.env.Tick)
 	rn.host.Turns.Run(&a.Activation, run, rn.env.PID)
 }
@@ -394,6 +398,10 @@ func (rn *runner) takeResult(run *turnRun, i int) {
 	t.slow, run.act.slow = run.OnWorker, done.Took >= rn.env.Cfg.Limits.Tick
 	t.reports = done.Reports
 	rn.ledger.takeResultBytes(t, done)
+	run.act.worked += done.Took
+	if done.Took >= slowHandler {
+		rn.ledger.congestion.exclude(t.req)
+	}
 	if done.Err != nil && rn.runsAgain(run, i) {
 		return
 	}

@@ -21,6 +21,11 @@ func (rn *runner) checkSlowActors() {
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		run := a.running
 		rn.refuseOverdue(a)
+		if a.waitsForWorker() {
+			for _, t := range run.open() {
+				rn.ledger.congestion.excludeAfter(briefTime, t.req)
+			}
+		}
 		if run.waitsUntil != 0 {
 			rn.checkWaitingBatch(run)
 			continue

@@ -105,6 +105,7 @@ func (m *Master) reset() {
 	m.backups.drop()
 	m.active.dropAll()
 	m.transactions.drop()
+	m.ledger.redirectWaiting()
 	m.crowds.drop()
 	m.asks.drop()
 	m.gates.drop()

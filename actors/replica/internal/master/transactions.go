@@ -174,6 +174,7 @@ func (ts *transactions) committed(b *batch) {
 		}
 	}
 	for _, p := range b.prepared {
+		ts.ledger.congestion.notePrepared(p)
 		ts.deliver(p)
 	}
 	b.prepared, b.decided = nil, nil
@@ -454,6 +455,7 @@ func (ts *transactions) ticked() {
 		if p.stalled(ts.env) {
 			ts.dropOldRetries(p.turn)
 		}
+		ts.excludeWaiting(p)
 	}
 }
 

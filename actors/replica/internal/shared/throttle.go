@@ -1,6 +1,9 @@
 package shared
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Throttle limits the background work that a node has in progress: timers that fire, sends on their way, steps
 // of tasks and reads of subscriptions. Heartbeats and clients' calls share the loop with that work, so they
@@ -21,6 +24,9 @@ type Throttle struct {
 	full, fullBefore int
 	// passTaken counts the slots that all quotas have taken in this pass.
 	passTaken int
+	// passes counts the passes, and sleepers are the replicas to wake after this one.
+	passes   uint64
+	sleepers []*Env
 }
 
 const (
@@ -48,9 +54,24 @@ func (t *Throttle) Window() int { return t.window }
 // PassBegan is called before each pass of the loop, with the steady clock's time.
 func (t *Throttle) PassBegan(now int64) { t.passBegan = now }
 
+// Pass is the number of the loop's current pass.
+func (t *Throttle) Pass() uint64 { return t.passes }
+
+// WakeInNextPass is Wake once the loop has written and sent what this pass has prepared.
+func (e *Env) WakeInNextPass() {
+	if t := &e.Throttle; !slices.Contains(t.sleepers, e) {
+		t.sleepers = append(t.sleepers, e)
+	}
+}
+
 // PassEnded is called after each pass.
 func (t *Throttle) PassEnded(now int64) {
 	t.passTaken = 0
+	t.passes++
+	for _, e := range t.sleepers {
+		e.Wake()
+	}
+	t.sleepers = nil
 	if t.passBegan != 0 {
 		t.longest = max(t.longest, now-t.passBegan)
 	}

@@ -1,0 +1,225 @@
+package master
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+)
+
+// congestion limits the clients' calls in progress, for when the processor, the disk or the network is the bottleneck. No actor has
+// a queue then. Calls would wait for the loop and for their commits instead, where nothing can refuse them, and all would end too
+// late. So the excess waits in one queue, before it has cost anything, and is refused there.
+//
+// The limit adapts like TCP's window. It grows with each call that was quick for its timeout, and shrinks after a slow one. A
+// limit that began only with the first slow call would come too late for a burst.
+//
+// A call is in progress from when its actor takes it until its answer. It stops counting if it waits long for a particular actor,
+// so that a slow actor or a stalled partition limits no others. Each of those calls has run a handler, so the moment for which
+// they do count keeps a flood of them from taking the whole loop.
+type congestion struct {
+	env        *shared.Env
+	inProgress int
+	window     float64
+	// shrunkAt is the steady time at which the window last shrank. Only later calls show whether that was enough.
+	shrunkAt int64
+	// admitted counts the waiting calls that got room in the loop's pass with the number pass.
+	admitted int
+	pass     uint64
+	// prepared is the mean time until the first commit of a transaction.
+	prepared meanTime
+	// unloaded is about the time in progress that no smaller window would shorten, as with distant replicas.
+	unloaded meanTime
+	// waiting is in the order of arrival. It has not been empty since the steady time waitingSince.
+	waiting      []waitingCall
+	waitingSince int64
+}
+
+// waitingCall is a call that has passed all checks, and has not reached its actor.
+type waitingCall struct {
+	turn     *turn
+	behavior *actors.Behavior
+	since    int64
+}
+
+const (
+	// The window starts at windowStart, and returns there while it is not used.
+	windowMin, windowStart = 8, 64
+	// A call is quick if it takes 1/quickShare of its timeout, or briefTime, so that an impatient caller does not slow all others.
+	quickShare, briefTime = 4, 100 * time.Millisecond
+	// A call counts for briefTime while it waits for an actor. A transaction counts for as long as commitsCounted commits take.
+	commitsCounted = 8
+	// passesPerWindow spreads the window over several passes. In one, the loop would be idle while all calls wait for their commit.
+	passesPerWindow = 4
+	// A burst may wait for half of a call's timeout. If the queue lasts longer, the call waits for 1/lastingShare of it: the queue
+	// will not drain, and each call that passes it would otherwise have little time left.
+	lastingShare = 5
+	// slowHandler is the mean duration from which the calls of a method don't count. They wait for workers, not for the loop.
+	slowHandler = 5 * time.Millisecond
+)
+
+// passesWindow reports whether the window applies to a turn.
+func (t *turn) passesWindow() bool {
+	return t.req.Call.GetCause() == nil && t.subjectTo(guard.Congestion) && !actors.ReservedKind(t.req.Call.GetKind())
+}
+
+func (c *congestion) hasRoom() bool { return c.inProgress < int(c.window) }
+
+// holds reports whether a new call now waits for room.
+func (c *congestion) holds(t *turn, b *actors.Behavior) bool {
+	if (len(c.waiting) == 0 && c.hasRoom()) || !t.passesWindow() {
+		return false
+	}
+	now := c.env.Cfg.Steady()
+	if len(c.waiting) == 0 {
+		c.waitingSince = now
+	}
+	c.waiting = append(c.waiting, waitingCall{t, b, now})
+	return true
+}
+
+// admitWaiting passes the calls that have room to their actors. They wait during a backup's pause, a transfer and a split.
+func (m *Master) admitWaiting() {
+	c := &m.ledger.congestion
+	for len(c.waiting) > 0 && c.hasRoom() && m.mode.Allows(shared.ActivityBackground) {
+		if pass := m.env.Throttle.Pass(); pass != c.pass {
+			c.pass, c.admitted = pass, 0
+		}
+		if c.admitted >= int(c.window)/passesPerWindow {
+			m.env.WakeInNextPass()
+			return
+		}
+		c.admitted++
+		w := c.waiting[0]
+		c.waiting[0], c.waiting = waitingCall{}, c.waiting[1:]
+		m.queueTurn(w.turn, w.behavior)
+	}
+}
+
+// countInProgress counts a call that its actor takes.
+func (rn *runner) countInProgress(t *turn) {
+	if t.req.InProgress.Since != 0 || t.deadline == 0 || !t.passesWindow() {
+		return
+	}
+	// After a gate or an ask, the call would count as quick, and widen the window for those that are still to wait there.
+	if t.visit != nil || t.Earlier != nil || rn.host.Turns.Costs.Mean(t.Method) >= slowHandler {
+		return
+	}
+	now := rn.env.Cfg.Steady()
+	timeout := max(time.Duration(t.req.Call.GetTimeoutMs())*time.Millisecond, time.Duration(t.deadline-now)) // the call may set none
+	t.req.InProgress = call.InProgress{Since: now, Quick: max(timeout/quickShare, briefTime)}
+	rn.ledger.congestion.inProgress++
+}
+
+// exclude stops counting a call, without measuring it.
+func (c *congestion) exclude(req *call.Request) {
+	if req.InProgress.Since == 0 {
+		return
+	}
+	req.InProgress.Since = 0
+	c.inProgress--
+	if len(c.waiting) > 0 {
+		c.env.Wake()
+	}
+}
+
+// excludeAfter is exclude for a call that waits for a particular actor, once it has counted for a time.
+func (c *congestion) excludeAfter(d time.Duration, req *call.Request) {
+	if req.InProgress.Since != 0 && c.age(req) > d {
+		c.exclude(req)
+	}
+}
+
+func (c *congestion) age(req *call.Request) time.Duration {
+	return time.Duration(c.env.Cfg.Steady() - req.InProgress.Since)
+}
+
+// inUse reports whether the window is about to limit calls. Otherwise it would grow without bound.
+func (c *congestion) inUse() bool { return len(c.waiting) > 0 || 2*c.inProgress > int(c.window) }
+
+// measure adapts the window to a call that has its result.
+func (c *congestion) measure(req *call.Request) {
+	if req.InProgress.Since == 0 {
+		return
+	}
+	took, current := c.age(req), req.InProgress.Since >= c.shrunkAt
+	if (current && c.window == windowMin) || took < c.unloaded.mean {
+		c.unloaded.add(took)
+	}
+	quick := req.InProgress.Quick
+	quick = max(quick, min(2*c.unloaded.mean, 2*quick))
+	switch {
+	case took > quick && current && c.window > windowMin:
+		c.window = max(c.window*min(max(float64(quick)/float64(took), 0.5), 0.9), windowMin)
+		c.shrunkAt = c.env.Cfg.Steady()
+	case took > quick || !c.inUse():
+	case took < quick/2:
+		c.window++ // which doubles it while these calls are in progress
+	default:
+		c.window += 0.125
+	}
+}
+
+// notePrepared is called when a segment is committed as prepared.
+func (c *congestion) notePrepared(last *preparedTurn) {
+	if t := last.firstOfSegment().turn; t.req.InProgress.Since != 0 && t.visit == nil && t.conflicts == 0 {
+		c.prepared.add(c.age(t.req))
+	}
+}
+
+// refuseWaiting refuses the calls that have waited too long for room. It is called at ticks.
+func (rn *runner) refuseWaiting() {
+	c := &rn.ledger.congestion
+	if len(c.waiting) == 0 {
+		if !c.inUse() { // the next burst may cost more than the last one, or less
+			c.window += (windowStart - c.window) / 16
+		}
+		return
+	}
+	now := rn.env.Cfg.Steady()
+	c.waiting = slices.DeleteFunc(c.waiting, func(w waitingCall) bool {
+		t := w.turn
+		timeout := t.deadline - w.since
+		if t.deadline == 0 || now-c.waitingSince < timeout/2 || now-w.since < timeout/lastingShare || !t.mayBeLate() {
+			return false
+		}
+		rn.refuseCall(t)
+		return true
+	})
+}
+
+// waitingRequests counts the requests that wait for room.
+func (c *congestion) waitingRequests() (n int) {
+	for _, w := range c.waiting {
+		n += 1 + len(w.turn.again)
+	}
+	return n
+}
+
+// redirectWaiting sends them to the next master.
+func (l *ledger) redirectWaiting() {
+	waiting := l.congestion.waiting
+	l.congestion.waiting = nil
+	for _, w := range waiting {
+		l.abandon(w.turn, l.notMaster())
+	}
+}
+
+// excludeWaiting stops counting a transaction that waits for more than loops and commits, and the calls behind it.
+func (ts *transactions) excludeWaiting(p *preparedTurn) {
+	c := &ts.ledger.congestion
+	for _, t := range p.act.queue {
+		c.excludeAfter(briefTime, t.req)
+	}
+	if next := p.lastOfSegment().next; !p.held || next == nil {
+		c.excludeAfter(min(max(commitsCounted*c.prepared.mean, briefTime), stalledAfter), p.turn.req)
+	} else if a := ts.active.pool.Get(next.actor()); a != nil && (a.locked() || len(a.queue) > 0 || a.waitsForWorker()) {
+		c.excludeAfter(briefTime, p.turn.req)
+	}
+}
+
+// waitsForWorker reports whether an actor's batch has left the loop.
+func (a *activation) waitsForWorker() bool { return a.running != nil && a.running.OnWorker }
