@@ -196,6 +196,31 @@ func testClientRetries(t *testing.T) {
 	}
 }
 
+// After a refusal for overload, an attempt gets all of the caller's time, and none starts at the last moment.
+func TestAttemptsAfterOverload(t *testing.T) {
+	testnodes.InVirtualTime(t, func(t *testing.T) {
+		w := newFakeCluster(t, 1)
+		c := w.dial()
+		var shortest, longest atomic.Uint32
+		w.nodes[0].on(func(call *messages.Call) *messages.Reply {
+			shortest.Store(call.GetTimeoutMs())
+			longest.Store(max(longest.Load(), call.GetTimeoutMs()))
+			return &messages.Reply{Code: messages.Code_CODE_OVERLOADED}
+		})
+		for range 20 { // the pauses are random
+			if _, err := addOne(within(t, 10*time.Second), c, "a"); actors.CodeOf(err) != actors.CodeUnavailable {
+				t.Fatalf("got %v, want a call that did not run", err)
+			}
+			if got := time.Duration(shortest.Load()) * time.Millisecond; got < lastAttemptTime-2*sweepInterval {
+				t.Fatalf("the last attempt had %v, want %v", got, lastAttemptTime)
+			}
+		}
+		if got := time.Duration(longest.Load()) * time.Millisecond; got < 9*time.Second {
+			t.Errorf("the longest attempt had %v, want nearly the call's 10 s", got)
+		}
+	})
+}
+
 // Elsewhere in a call means that the client can retry on another node, so the node need
 // not wait for a master that is cut off. It needs a second node, and a client that
 // retries.

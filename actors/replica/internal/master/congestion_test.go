@@ -9,20 +9,19 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// offer starts a command for each of some new actors.
+// offer starts a command for each of some new actors. Those that have room share one entry.
 func (f *fixture) offer(count int, timeout time.Duration) (calls []*pending) {
 	for i := range count {
-		calls = append(calls, f.call(withTimeout(command(fmt.Sprint(f.now, "-", f.ledger.pending, "-", i), "Add", 1, 0), timeout)))
+		calls = append(calls, f.send(withTimeout(command(fmt.Sprint(f.now, "-", f.ledger.pending, "-", i), "Add", 1, 0), timeout)))
 	}
+	f.passes()
 	return calls
 }
 
-// commitAfter commits the held entries after a time, and holds the next ones.
+// commitAfter commits the entries that are held now, after a time.
 func (f *fixture) commitAfter(d time.Duration) {
-	f.log.holdEntries = true
 	f.wait(d)
-	entries := f.log.entries[f.state.Applied:]
-	for _, data := range entries {
+	for _, data := range f.log.entries[f.state.Applied:] {
 		f.state.Applied++
 		f.state.Add(f.env.Term, data, nil)
 		f.Committed(f.state.Applied, f.env.Term)
@@ -106,7 +105,7 @@ func TestWindowGrowsDespiteSlowCommitsOfAnIdleMaster(t *testing.T) {
 	f := newLocalFixture(t)
 	f.log.holdEntries = true
 	c := &f.ledger.congestion
-	for range 40 {
+	for range 60 {
 		f.offer(int(c.window), time.Second)
 		f.commitAfter(300 * time.Millisecond)
 	}

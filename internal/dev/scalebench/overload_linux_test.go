@@ -1,0 +1,114 @@
+package scalebench
+
+import (
+	"context"
+	"flag"
+	"math/rand/v2"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/examples/bank"
+	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
+	"github.com/ringmaster/ringmaster/internal/load"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+var callTimeout = flag.Duration("call-timeout", time.Second, "timeout of each call in BenchmarkOverload")
+
+// BenchmarkOverload compares the calls that are answered in time under overload with the peak, which is the rate of -callers callers.
+// One overload starts calls at twice that rate, however many are open. The other has 4,000 callers.
+func BenchmarkOverload(b *testing.B) {
+	b.Run("writes", func(b *testing.B) {
+		n := start(b, cluster.DefaultPartitions)
+		n.overload(func() *messages.Call { return writeCall(rand.IntN(*active), valueBytes, *callTimeout) })
+	})
+	transfers := func(accounts load.Accounts) func(*testing.B) {
+		return func(b *testing.B) {
+			n := start(b, cluster.DefaultPartitions)
+			n.openAccounts(accounts)
+			n.overload(func() *messages.Call {
+				from, to := accounts.Transfer()
+				return accountCall(accounts.Key(from), bank.Pay.Name(), &bankpb.TransferRequest{To: accounts.Key(to), Amount: 1}, *callTimeout)
+			})
+		}
+	}
+	b.Run("transfers", transfers(load.Accounts{Count: *active}))
+	b.Run("one-receiver", transfers(load.Accounts{Count: *active, Receivers: 1}))
+	b.Run("100-accounts", transfers(load.Accounts{Count: 100}))
+	b.Run("100-tagged", transfers(load.Accounts{Count: 100, Tags: 1}))
+}
+
+func accountCall(key, method string, request proto.Message, timeout time.Duration) *messages.Call {
+	payload, _ := proto.Marshal(request)
+	return &messages.Call{Kind: "account", Key: key, Method: method, Payload: payload, TimeoutMs: uint32(timeout.Milliseconds())}
+}
+
+func (n *nodes) openAccounts(accounts load.Accounts) {
+	c := n.dial()
+	defer c.Close()
+	replies := make(chan *messages.Reply, accounts.Count)
+	for i := range accounts.Count {
+		open := accountCall(accounts.Key(i), bank.Open.Name(), &bankpb.OpenRequest{Deposit: 1e9}, time.Minute)
+		c.Go(open, func(reply *messages.Reply) { replies <- reply })
+	}
+	for range accounts.Count {
+		n.check(actors.FromReply(<-replies))
+	}
+}
+
+// overload reports the medians of the ratios to the peak, and the unknown outcomes and late answers among all failures.
+func (n *nodes) overload(next func() *messages.Call) {
+	debug.SetGCPercent(400) // as in "ringmaster bench"
+	c := n.dial()
+	defer c.Close()
+	var failed, unknown atomic.Int64
+	measure := func(rate, callers int) float64 {
+		l := load.New(n.b.Context(), func(err error) {
+			failed.Add(1)
+			if !isRefusal(err) {
+				unknown.Add(1)
+			}
+		})
+		defer l.Stop(n.b.Context())
+		start := func(done func(error)) { callInTime(c, next(), done) }
+		if rate > 0 {
+			l.Pace(rate, start)
+		}
+		for range callers {
+			l.Chain(start)
+		}
+		l.Wait(*warmup)
+		return l.Measure(*duration).PerSecond()
+	}
+	var peaks, twice, crowd []float64
+	for range *runs {
+		peak := measure(0, n.callers)
+		peaks = append(peaks, peak)
+		twice = append(twice, measure(max(int(2*peak), 1), 0)/peak)
+		crowd = append(crowd, measure(0, crowdCallers)/peak)
+	}
+	n.b.Logf("peaks %.0f, ratios at twice the rate %.2f, with %d callers %.2f; %d failures", peaks, twice, crowdCallers, crowd, failed.Load())
+	n.b.ReportMetric(load.Median(peaks), "peak/s")
+	n.b.ReportMetric(load.Median(twice), "twice-ratio")
+	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")
+	n.b.ReportMetric(100*float64(unknown.Load())/float64(max(failed.Load(), 1)), "%unknown")
+}
+
+// callInTime makes a call. A success after its timeout counts as an unknown outcome, which is what a caller with a context would get.
+func callInTime(c *client.Client, call *messages.Call, done func(error)) {
+	began := time.Now()
+	c.Go(call, func(reply *messages.Reply) {
+		err := actors.FromReply(reply)
+		if err == nil && time.Since(began) > *callTimeout {
+			err = &actors.Error{Code: actors.CodeOutcomeUnknown, Err: context.DeadlineExceeded}
+		}
+		done(err)
+	})
+}
