@@ -116,6 +116,9 @@ func (rn *runner) isLate(a *activation, t *turn, now int64) bool {
 	if a.likelyPrepares(t) {
 		locked = a.lockTime.mean
 	}
+	if t.began != 0 && t.Atomic == nil { // it returns from a gate or a conflict, and may be its actor's first transaction
+		locked = max(locked, 2*rn.ledger.congestion.prepared.mean)
+	}
 	return rn.host.Turns.Costs.Late(rn.limitNow(t), t.Method, now, locked)
 }
 
