@@ -106,7 +106,8 @@ func (l libraryTurn) Warn(message string, args ...any) {
 	if a.host == nil {
 		return
 	}
-	kind, limiter, logger := a.id.Kind, a.host.Warnings, a.turnLogger()
+	kind, limiter := a.id.Kind, a.host.Warnings
+	logger := a.turnLogger()
 	a.report(func() {
 		suppressed, ok := limiter.Allow(kind, message)
 		if !ok {

@@ -25,7 +25,8 @@ func (t *turn) reserve(request *messages.TopicSubscriber) {
 		return
 	}
 	s, _ := t.addSubscriber(actorOf(request), request.GetRelation())
-	s.Method, s.Reserved = request.GetMethod(), true
+	s.Method = request.GetMethod()
+	s.Reserved = true
 	s.Sent = t.Now().UnixMilli()
 	t.State.HasReserved = true
 }

@@ -153,7 +153,8 @@ func (rc *recorder) warnLargeState(a *activation) {
 		return
 	}
 	a.warned, rc.warnAt = true, rc.env.Tick+warnTicks
-	actor, size := a.ID.String(), len(a.state)
+	actor := a.ID.String()
+	size := len(a.state)
 	rc.pipeline.open.report(func() {
 		rc.env.Logger.Warn("large actor state; move growing data to buckets", "actor", actor, "bytes", size)
 	})

@@ -92,7 +92,8 @@ func (l *Log) subscribersRestored(r *Turn) {
 func (l *Log) reservationsChanged(r *Turn) {
 	name := r.Actor.Key
 	for _, w := range r.Message.GetBuckets() {
-		block, key := &messages.TopicBlock{}, string(w.GetKey())
+		block := &messages.TopicBlock{}
+		key := string(w.GetKey())
 		if w.GetBucket() != protocol.SubscribersBucket || proto.Unmarshal(w.GetValue(), block) != nil {
 			continue
 		}
