@@ -17,12 +17,13 @@ type WaitLimit struct {
 }
 
 // WaitLimitOf returns the limit of a call that begins to wait now. It leaves the last quarter of the caller's time for the
-// commit and the reply, or for the refusal. Coordinators know the time only to a tick, so that is the grace.
+// commit and the reply, or for the refusal. The grace applies even past the deadline: a coordinator computes that from the time of
+// its last tick, which is long ago after a pause of the process.
 func WaitLimitOf(now, deadline int64, tick time.Duration) WaitLimit {
 	if deadline == 0 {
 		return WaitLimit{}
 	}
-	return WaitLimit{Grace: min(now, deadline) + int64(tick), EndBy: deadline - max(deadline-now, 0)/4}
+	return WaitLimit{Grace: now + int64(tick), EndBy: deadline - max(deadline-now, 0)/4}
 }
 
 // Late reports whether a turn of a method would exceed its limit if it started now, and took some time beyond its handler's.

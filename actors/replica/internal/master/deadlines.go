@@ -87,6 +87,8 @@ func (rn *runner) limitWait(t *turn) {
 	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
 	if t.Atomic != nil {
 		t.queuedAt = now
+	} else if t.req.Answered() { // its coordinator has given up
+		t.Limit = turns.WaitLimit{Grace: now - 1}
 	}
 	if ms := t.Atomic.GetWaitMs(); ms > 0 {
 		t.Limit = turns.WaitLimit{Grace: now + int64(tick), EndBy: now + int64(ms)*int64(time.Millisecond)}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -65,6 +66,19 @@ func TestFreeActorServesTheShortestTimeout(t *testing.T) {
 	f.now += int64(10 * time.Millisecond)
 	f.passes()
 	wantStatuses(t, "1", p)
+}
+
+func TestCommandWhoseCallerHasLeftDoesNotRun(t *testing.T) {
+	for left, want := range map[bool]int64{true: 0, false: 1} {
+		f := newLocalFixture(t)
+		req := &call.Request{Call: command("a", "Add", 1, 1), Deadline: f.now - int64(time.Minute), Done: func(*messages.Reply) {}}
+		if left {
+			req.Finish(&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN})
+		}
+		f.Request(req)
+		f.passes()
+		wantExactly(t, "value", f.call(getOf("a")).value(), want)
+	}
 }
 
 func TestTurnThatHasWaitedForAWorkerUntilItsDeadlineDoesNotRun(t *testing.T) {
