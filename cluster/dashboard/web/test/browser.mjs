@@ -56,7 +56,7 @@ export async function call(page) {
 
 /** shot saves a screenshot, if SHOTS names a directory. */
 export async function shot(page, name) {
-  if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png`, fullPage: !(await page.getByRole("dialog").isVisible()) });
+  if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png`, fullPage: await page.evaluate(() => !document.querySelector("dialog[open]") && document.body.scrollHeight < 2000) });
 }
 
 /** review checks a page in both themes and on a phone. SHOTS names a directory for its screenshots. */

@@ -137,6 +137,8 @@ test("compensations are retried and skipped", { skip }, async (t) => {
   await confirmTrip("trip-1003");
   await summary.getByText("Step undo hotel is failing").waitFor();
   await review(page, "compensating");
+  const alert = JSON.parse(nodes.command("status", "-o", "json", "--addr", nodes.address(0))).alerts.find((a) => a.name === "failing_compensations");
+  await (await visit(t, "/")).page.getByText(alert.message.split(";")[0]).waitFor();
   await summary.getByRole("button", { name: "Skip undo hotel" }).click();
   await dialog.getByText("workflow retry trip/trip-1003 --skip --step 'undo hotel' --yes").waitFor();
   await dialog.getByRole("button", { name: "Skip" }).click();

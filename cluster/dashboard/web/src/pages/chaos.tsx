@@ -35,6 +35,8 @@ export function Chaos() {
   // Other people inject faults, too, and stopped nodes return.
   useEffect(state.again, [latest.value?.revision]);
   const length = useSignal("10s");
+  const kinds = useLoad<{ kinds: { kind: string }[] }>("kinds", (signal) => get("/v1/kinds", { signal }));
+  const canBench = may("call", "counter") && kinds.data?.kinds.some((k) => k.kind === "counter");
   const inject = async (m: Member, name: string) => {
     const f = faults[name]!;
     const url = `/v1/chaos/nodes/${encodeURIComponent(m.name)}/${name}${query({ for: name === "heal" || name === "stop" ? "" : length.value, delay: name === "slow" ? "200ms" : "" })}`;
@@ -129,8 +131,8 @@ export function Chaos() {
             />
             {load.value && load.value.calls_per_s === 0 && (
               <>
-                <p class="hint">There are no calls now. To see the effect of a fault, start some load:</p>
-                <Command text={cli("bench --duration 5m")} />
+                <p class="hint">There are no calls now. To see the effect of a fault, start some load{canBench ? ":" : "."}</p>
+                {canBench && <Command text={cli("bench --duration 5m")} />}
               </>
             )}
           </Panel>
