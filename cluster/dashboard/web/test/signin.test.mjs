@@ -92,7 +92,7 @@ test("a viewer is offered nothing, and asks for nothing, that its role forbids",
   page.on("response", (r) => [401, 403].includes(r.status()) && refused.push(r.url()));
   for (const [path, text] of [
     ["/", "Latest events"], ["/actors?kind=trip", "t1"], ["/workflows?kind=trip", "t1"], ["/workflows/trip/t1", "needs the permission"], ["/failing", "needs the permission"],
-    ["/backups", "No backups are scheduled"], ["/subscriptions", "needs the role admin"], ["/history", "n1"], ["/actors/counter/c", "Calling this actor needs"], ["/chaos", "needs the role admin"],
+    ["/backups", "No backups are scheduled"], ["/subscriptions", "needs the role admin"], ["/history?node=none", "No events match"], ["/actors/counter/c", "Calling this actor needs"], ["/chaos", "needs the role admin"],
   ]) {
     await page.goto(nodes.url(0) + path);
     await page.getByRole("main").getByText(text).filter({ visible: true }).first().waitFor();
