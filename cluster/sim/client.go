@@ -211,7 +211,7 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 	}
 	c.session.end(partition, call.GetRequest())
 	c.newest[partition] = max(c.newest[partition], reply.GetIndex())
-	c.env.checkFailure(op.Actor, op.Method, c.env.committed.CallFailed(op, reply.GetCode(), reply.GetMessage()))
+	c.env.checkFailure(op.Actor, op.Method, op.Payload, c.env.committed.CallFailed(op, reply.GetCode(), reply.GetMessage()))
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_FAILED:
 		op.Reply = reply.GetPayload()

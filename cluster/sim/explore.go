@@ -114,9 +114,9 @@ func (env *clientEnv) jumpsClocks() bool { return env.explorer != nil || env.sce
 func (env *clientEnv) findsMistakes() bool { return env.explorer != nil || env.scenario != nil }
 
 // checkFailure reports a failure that is a bug of the program. No test has a use for a query that changes its state.
-func (env *clientEnv) checkFailure(actor actors.ActorID, m *actors.Method, f *record.Failure) {
+func (env *clientEnv) checkFailure(actor actors.ActorID, m *actors.Method, payload []byte, f *record.Failure) {
 	if env.findsMistakes() || f.Guarantee == record.QueriesChangeNothing {
-		env.committed.CheckFailure(actor, m.Name, f)
+		env.committed.CheckFailure(actor, m, payload, f)
 	}
 }
 

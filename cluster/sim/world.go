@@ -133,7 +133,7 @@ func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 	m := x.Input.Method
 	if f := record.FailureOf(x); f != nil {
 		w.committed.Failed(x.Actor, x.Input, f)
-		w.clients.checkFailure(x.Actor, m, f)
+		w.clients.checkFailure(x.Actor, m, x.Input.Payload, f)
 	}
 	if !m.Query {
 		w.nodes.TurnTimes.Spend(x.Actor.Kind)

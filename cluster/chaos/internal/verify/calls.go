@@ -86,7 +86,7 @@ func (cs *calls) end(answer *record.Answer) {
 		op.Outcome = consistency.Refused
 	}
 	if op.Method != nil && !answer.Acked {
-		cs.stream.CheckFailure(op.Actor, op.Method.Name, cs.stream.CallFailed(op, answer.Code, answer.Error))
+		cs.stream.CheckFailure(op.Actor, op.Method, op.Payload, cs.stream.CallFailed(op, answer.Code, answer.Error))
 	}
 	switch {
 	case op.Method != nil && !op.Method.Query:

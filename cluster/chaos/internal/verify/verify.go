@@ -170,7 +170,7 @@ func (c *Checker) executed(e *record.Execution) {
 	case m == nil:
 	case e.Failure != nil:
 		c.stream.Failed(e.Actor, e.Input, e.Failure)
-		c.stream.CheckFailure(e.Actor, m.Name, e.Failure)
+		c.stream.CheckFailure(e.Actor, m, e.Input.Payload, e.Failure)
 	default:
 		effects := actors.Effects{State: e.After, Reply: e.Reply, Rejection: e.Rejection}
 		x := &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects}

@@ -44,9 +44,14 @@ func (l *Log) Failed(actor actors.ActorID, in actors.Input, f *record.Failure) {
 }
 
 // CheckFailure reports a failure that is a bug of the program.
-func (l *Log) CheckFailure(actor actors.ActorID, method string, f *record.Failure) {
-	if f.Guarantee != "" {
-		l.Mistake(f.Guarantee, actor, method, l.World.Now(), "%s", f.Mistake)
+func (l *Log) CheckFailure(actor actors.ActorID, m *actors.Method, payload []byte, f *record.Failure) {
+	switch f.Guarantee {
+	case "":
+	case record.NoRuntimeErrors:
+		l.Mistake(f.Guarantee, actor, m.Name, l.World.Now(), "%s{%s} of %s %s",
+			m.Name, consistency.MessageText(m.Request, payload), actor, f.Mistake)
+	default:
+		l.Mistake(f.Guarantee, actor, m.Name, l.World.Now(), "%s", f.Mistake)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -70,8 +69,7 @@ func mistakeOf(x *actors.Execution, f *Failure) (guarantee, text string) {
 	_, misused := errors.AsType[protocol.MisuseError](x.Err)
 	switch {
 	case f.Panicked && IsAccident(x.Panic):
-		return NoRuntimeErrors, fmt.Sprintf("%s{%s} of %s panics at %s: %v",
-			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, PanicSite(), x.Panic)
+		return NoRuntimeErrors, fmt.Sprintf("panics at %s: %v", PanicSite(), x.Panic) // the report adds the request
 	case MadeInvalidText(x):
 		return TextStaysValid, f.Text + ". Cut text between characters, and keep binary data in bytes fields"
 	case errors.Is(x.Err, protocol.ErrQueryChangedState):
