@@ -229,7 +229,9 @@ func (c *strainedCluster) run(s strain) bool {
 		c.t.Fatalf("another actor, after %+v: %v", s, err)
 	}
 	for _, key := range s.Keys {
-		c.contents[key] = c.contents[key] // a refusal must leave it unchanged
+		if _, known := c.contents[key]; !known {
+			c.contents[key] = dossierContent{} // a refusal must not create it
+		}
 	}
 	if err != nil {
 		c.t.Logf("strain %d: %s", s.ID, strings.ReplaceAll(err.Error(), "kkkk", ""))
