@@ -35,7 +35,8 @@ func BenchmarkOverload(b *testing.B) {
 			n.openAccounts(accounts)
 			n.overload(func() *messages.Call {
 				from, to := accounts.Transfer()
-				return accountCall(accounts.Key(from), bank.Pay.Name(), &bankpb.TransferRequest{To: accounts.Key(to), Amount: 1}, *callTimeout)
+				request := &bankpb.TransferRequest{To: accounts.Key(to), Amount: 1}
+				return accountCall(accounts.Key(from), bank.Pay.Name(), request, *callTimeout)
 			})
 		}
 	}
@@ -94,7 +95,7 @@ func (n *nodes) overload(next func() *messages.Call) {
 		twice = append(twice, measure(max(int(2*peak), 1), 0)/peak)
 		crowd = append(crowd, measure(0, crowdCallers)/peak)
 	}
-	n.b.Logf("peaks %.0f, ratios at twice the rate %.2f, with %d callers %.2f; %d failures", peaks, twice, crowdCallers, crowd, failed.Load())
+	n.b.Logf("peaks %.0f, ratios at twice the rate %.2f, with the crowd %.2f; %d failures", peaks, twice, crowd, failed.Load())
 	n.b.ReportMetric(load.Median(peaks), "peak/s")
 	n.b.ReportMetric(load.Median(twice), "twice-ratio")
 	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")

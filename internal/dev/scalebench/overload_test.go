@@ -166,7 +166,8 @@ func (l tallyLoad) compare(t *testing.T) {
 	var calls atomic.Int64
 	call := func() error {
 		number := strconv.FormatInt(calls.Add(1), 10)
-		key, request := l.fill(l.key, number), l.fill(l.request, number)
+		key := l.fill(l.key, number)
+		request := l.fill(l.request, number)
 		if l.overHTTP {
 			return l.post(t.Context(), web, "http://"+local.Addrs()[0]+"/v1/actors/tally/"+key+"/"+l.method, request)
 		}

@@ -179,7 +179,9 @@ func (m *Master) admitTurn(t *turn) {
 
 // queueTurn passes a turn that may run to its actor.
 func (m *Master) queueTurn(t *turn, b *actors.Behavior) {
-	req, id, isQuery := t.req, t.actor(), t.Query()
+	req := t.req
+	id := t.actor()
+	isQuery := t.Query()
 	if t.mayOvertake(guard.Busy) {
 		if a := m.active.pool.Get(id); m.runner.overtakes(a, req) {
 			m.runner.queryCommitted(a, req, t.Method)

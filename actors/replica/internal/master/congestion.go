@@ -145,7 +145,8 @@ func (c *congestion) measure(req *call.Request) {
 	if req.InProgress.Since == 0 {
 		return
 	}
-	took, current := c.age(req), req.InProgress.Since >= c.shrunkAt
+	took := c.age(req)
+	current := req.InProgress.Since >= c.shrunkAt
 	if (current && c.window == windowMin) || took < c.unloaded.mean {
 		c.unloaded.add(took)
 	}
@@ -183,7 +184,8 @@ func (rn *runner) refuseWaiting() {
 	c.waiting = slices.DeleteFunc(c.waiting, func(w waitingCall) bool {
 		t := w.turn
 		timeout := t.deadline - w.since
-		if t.deadline == 0 || now-c.waitingSince < timeout/2 || now-w.since < timeout/lastingShare || !t.mayBeLate() {
+		overdue := now-c.waitingSince >= timeout/2 && now-w.since >= timeout/lastingShare
+		if t.deadline == 0 || !overdue || !t.mayBeLate() {
 			return false
 		}
 		rn.refuseCall(t)
@@ -216,10 +218,13 @@ func (ts *transactions) excludeWaiting(p *preparedTurn) {
 	}
 	if next := p.lastOfSegment().next; !p.held || next == nil {
 		c.excludeAfter(min(max(commitsCounted*c.prepared.mean, briefTime), stalledAfter), p.turn.req)
-	} else if a := ts.active.pool.Get(next.actor()); a != nil && (a.locked() || len(a.queue) > 0 || a.waitsForWorker()) {
+	} else if a := ts.active.pool.Get(next.actor()); a != nil && a.delaysSends() {
 		c.excludeAfter(briefTime, p.turn.req)
 	}
 }
+
+// delaysSends reports whether a send waits for the actor itself.
+func (a *activation) delaysSends() bool { return a.locked() || len(a.queue) > 0 || a.waitsForWorker() }
 
 // waitsForWorker reports whether an actor's batch has left the loop.
 func (a *activation) waitsForWorker() bool { return a.running != nil && a.running.OnWorker }

@@ -41,7 +41,8 @@ func TestExcessWaitsForRoomAndIsRefusedThere(t *testing.T) {
 	f := newLocalFixture(t)
 	f.log.holdEntries = true
 	admitted := f.offer(windowStart, time.Second)
-	excess, patient := f.offer(1, time.Second)[0], f.offer(1, time.Minute)[0]
+	excess := f.offer(1, time.Second)[0]
+	patient := f.offer(1, time.Minute)[0]
 	send := f.call(sentByCounter("s", command("a", "Add", 1, 0)))
 	wantExactly(t, "waiting calls", len(f.ledger.congestion.waiting), 2)
 	wantExactly(t, "requests that delay a transfer", f.Pending(), windowStart+1)

@@ -39,9 +39,12 @@ func gateOfReceiver(tag uint32) string { return fmt.Sprintf("%s%08x", receiverGa
 
 // endWait is called when a turn leaves the queue of its actor, before contention.endWait.
 func (cs *crowds) endWait(a *activation, t *turn, late bool) {
+	if t.queuedAt == 0 {
+		return
+	}
 	// On a congested loop, a send waits as long for an actor that has hardly any work. A gate would only add to the loop's.
 	forActor := t.waitsSince != 0 || a.worked >= crowdedWait/4 || len(a.queue) > 0
-	if t.queuedAt != 0 && (late || (forActor && cs.env.Cfg.Steady()-t.queuedAt > int64(crowdedWait))) {
+	if late || (forActor && cs.env.Cfg.Steady()-t.queuedAt > int64(crowdedWait)) {
 		t.queuedAt = 0
 		cs.report(t, protocol.ActorTag(a.ID.Kind, a.ID.Key))
 	}

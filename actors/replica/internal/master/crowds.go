@@ -120,9 +120,11 @@ func (cs *crowds) sendToGate(a *activation, t *turn) {
 	c := a.crowd
 	t.visit = &visit{crowds: cs, act: a, turns: []*turn{t}, receiver: t.receiver, id: cs.env.Cfg.Rand.Uint64()}
 	if t.receiver != 0 {
-		t.visit.gate, t.visit.partition = gateOfReceiver(t.receiver), cs.env.Group.First()
+		t.visit.gate = gateOfReceiver(t.receiver)
+		t.visit.partition = cs.env.Group.First()
 	} else {
-		t.visit.gate, t.visit.partition = c.method.String(), c.partition
+		t.visit.gate = c.method.String()
+		t.visit.partition = c.partition
 	}
 	cs.visits = append(cs.visits, t.visit)
 	c.waiting++

@@ -83,7 +83,8 @@ func (rn *runner) limitWait(t *turn) {
 	if (t.deadline == 0 && t.Atomic == nil) || !t.mayBeLate() {
 		return
 	}
-	now, tick := rn.env.Cfg.Steady(), rn.env.Cfg.Limits.Tick
+	now := rn.env.Cfg.Steady()
+	tick := rn.env.Cfg.Limits.Tick
 	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
 	if t.Atomic != nil {
 		t.queuedAt = now

@@ -217,7 +217,8 @@ func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 	// The oldest attempt goes first, because a coordinator believes the refusal of a repetition only after that of the original.
 	again, repeated := t.again, reply
 	if len(again) > 0 {
-		t.again, repeated = nil, cloneReply(reply) // the receiver of an answer owns it
+		t.again = nil
+		repeated = cloneReply(reply) // the receiver of an answer owns it
 	}
 	l.answer(t.req, reply)
 	for _, req := range again {
