@@ -54,9 +54,9 @@ const (
 	commitsCounted = 8
 	// passesPerWindow spreads the window over several passes. In one, the loop would be idle while all calls wait for their commit.
 	passesPerWindow = 4
-	// A burst may wait for half of a call's timeout. If the queue lasts longer, the call waits for 1/lastingShare of it: the queue
-	// will not drain, and each call that passes it would otherwise have little time left.
-	lastingShare = 5
+	// A burst may wait for 1/burstShare of a call's timeout. If the queue lasts longer, the call waits for 1/lastingShare of it: the
+	// queue will not drain, and each call that passes it would otherwise have little time left.
+	burstShare, lastingShare = 2, 5
 	// slowHandler is the mean duration from which the calls of a method don't count. They wait for workers, not for the loop.
 	slowHandler = 5 * time.Millisecond
 )
@@ -171,6 +171,9 @@ func (c *congestion) notePrepared(last *preparedTurn) {
 	}
 }
 
+// wayBack is about how much longer than a plain command a transaction takes after its last handler, or after a refusal.
+func (c *congestion) wayBack() time.Duration { return 2 * c.prepared.mean }
+
 // refuseWaiting refuses the calls that have waited too long for room. It is called at ticks.
 func (rn *runner) refuseWaiting() {
 	c := &rn.ledger.congestion
@@ -184,7 +187,7 @@ func (rn *runner) refuseWaiting() {
 	c.waiting = slices.DeleteFunc(c.waiting, func(w waitingCall) bool {
 		t := w.turn
 		timeout := t.deadline - w.since
-		overdue := now-c.waitingSince >= timeout/2 && now-w.since >= timeout/lastingShare
+		overdue := now-c.waitingSince >= timeout/burstShare && now-w.since >= timeout/lastingShare
 		if t.deadline == 0 || !overdue || !t.mayBeLate() {
 			return false
 		}

@@ -86,6 +86,9 @@ func (rn *runner) limitWait(t *turn) {
 	now := rn.env.Cfg.Steady()
 	tick := rn.env.Cfg.Limits.Tick
 	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
+	if t.deadline != 0 { // the commits take no less time for a call that has already waited for room
+		t.Limit.EndBy = min(t.Limit.EndBy, t.deadline-int64(t.req.Call.GetTimeoutMs())*int64(time.Millisecond)/4)
+	}
 	if t.Atomic != nil {
 		t.queuedAt = now
 	} else if t.req.Answered() { // its coordinator has given up
@@ -102,7 +105,11 @@ func (ts *transactions) nextWaitMs(p *preparedTurn) uint32 {
 	if endBy == 0 || p.loaded || p.unsure {
 		return 0
 	}
-	return uint32(max(time.Duration(endBy-ts.env.Cfg.Steady()).Milliseconds(), 1))
+	left := time.Duration(endBy - ts.env.Cfg.Steady())
+	if p.turn.Atomic == nil && endBy == p.turn.Limit.EndBy {
+		left -= ts.ledger.congestion.wayBack()
+	}
+	return uint32(max(left.Milliseconds(), 1))
 }
 
 // limitNow returns the limit that the master can enforce now. The refusal of an atomic send may need the log.
@@ -120,7 +127,7 @@ func (rn *runner) isLate(a *activation, t *turn, now int64) bool {
 		locked = a.lockTime.mean
 	}
 	if t.began != 0 && t.Atomic == nil { // it returns from a gate or a conflict, and may be its actor's first transaction
-		locked = max(locked, 2*rn.ledger.congestion.prepared.mean)
+		locked = max(locked, rn.ledger.congestion.wayBack())
 	}
 	return rn.host.Turns.Costs.Late(rn.limitNow(t), t.Method, now, locked)
 }
