@@ -7,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
-    helm.sh/chart: ringmaster-0.8.0-dev
+    helm.sh/chart: ringmaster-0.8.0
 spec:
   # A pod counts as available when its replicas have caught up.
   maxUnavailable: 1
@@ -24,7 +24,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
-    helm.sh/chart: ringmaster-0.8.0-dev
+    helm.sh/chart: ringmaster-0.8.0
 spec:
   selector:
     app.kubernetes.io/name: ringmaster
@@ -42,7 +42,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
-    helm.sh/chart: ringmaster-0.8.0-dev
+    helm.sh/chart: ringmaster-0.8.0
 spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
@@ -63,7 +63,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringmaster
     app.kubernetes.io/instance: ringmaster
-    helm.sh/chart: ringmaster-0.8.0-dev
+    helm.sh/chart: ringmaster-0.8.0
 spec:
   serviceName: ringmaster-nodes
   replicas: 3
