@@ -55,7 +55,7 @@ func TestProgramsOfTheNewestReleaseCompile(t *testing.T) {
 
 func (c command) createsProject() bool { return strings.HasPrefix(c.text, "ringmaster new ") }
 
-var writesProject = regexp.MustCompile(`^(ringmaster (new|generate)|cd|mkdir|cat >)`)
+var writesProject = regexp.MustCompile(`^(ringmaster (new|generate)|cd|mkdir|rm|cat >)`)
 
 // writeAndCompile returns the commands that write a page's project, for today's checkout, and one that compiles it.
 func writeAndCompile(commands []command, today string) []command {
