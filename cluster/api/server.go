@@ -181,7 +181,7 @@ func (s *Server) Close() error {
 // counts as one of this cluster, and Shutdown neither rejects nor awaits its other requests. The
 // Handler of a cluster.Node takes care of both.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	r, badTicket := withTicketInHeader(r)
+	r, badTicket := withTicketInHeader(httpio.WithEscapedPath(r))
 	defer s.recovered(w, r)
 	s.certified.admit(w, r)
 	r, otherNode, undeliverable := s.relay.Receive(w, r)

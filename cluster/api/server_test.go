@@ -151,6 +151,28 @@ func TestKeysArePercentDecoded(t *testing.T) {
 	}
 }
 
+// curl sends braces and letters as they are typed.
+func TestPartlyEscapedKeysArrive(t *testing.T) {
+	n := start(t)
+	for path, key := range map[string]string{"{tag}a%2Fb": "{tag}a/b", "é%2Fhistory": "é/history", "{%25}%2F": "{%}/"} {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+n.addr, strings.NewReader(`{"delta":7}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.URL.Opaque = "/v1/actors/counter/" + path + "/Add"
+		resp, err := n.client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		n.engine.mu.Lock()
+		if n.engine.states[actors.ActorID{Kind: "counter", Key: key}] == nil {
+			t.Errorf("key %s did not arrive as %q: %s", path, key, resp.Status)
+		}
+		n.engine.mu.Unlock()
+	}
+}
+
 func TestInvalidCalls(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Limits.BodyBytes = 1000 })
 	long := strings.Repeat("k", 513)

@@ -2,6 +2,7 @@ package httpio
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -35,6 +36,21 @@ const LiveName = "live"
 
 // ProgressName after a run's ID follows its reports.
 const ProgressName = "progress"
+
+// WithEscapedPath escapes the characters of a path that the client has left unescaped, such as the braces of a tag. Otherwise
+// URL.EscapedPath would ignore the client's other escapes too, and %2F in a key would become a separator.
+func WithEscapedPath(r *http.Request) *http.Request {
+	if r.URL.RawPath == "" || r.URL.RawPath == r.URL.EscapedPath() {
+		return r
+	}
+	parts := strings.Split(r.URL.RawPath, "%")
+	for i, part := range parts {
+		parts[i] = (&url.URL{Path: part}).EscapedPath()
+	}
+	r = r.Clone(r.Context())
+	r.URL.RawPath = strings.Join(parts, "%")
+	return r
+}
 
 // OpensStream reports whether a request has the path of server-sent events.
 func OpensStream(r *http.Request) bool {
