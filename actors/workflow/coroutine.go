@@ -37,7 +37,7 @@ func newCoroutine(t *turn) *coroutine {
 	})
 	co := &coroutine{run: r, next: next, stop: stop}
 	// Activations end in many ways, and only a deletion closes the cache. Between turns, the goroutine has no path to co.
-	runtime.AddCleanup(co, func(stop func()) { stop() }, stop)
+	runtime.AddCleanup(co, func(stop func()) { stop() }, stop) //ringmaster:allow it only frees a coroutine that no turn can reach
 	return co
 }
 
