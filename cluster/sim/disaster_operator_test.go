@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -123,7 +124,7 @@ func (p *clientPorts) RoundTrip(r *http.Request) (*http.Response, error) {
 		header := http.Header{apitypes.HeaderDelivery: {apitypes.Delivered}}
 		return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(bytes.NewReader(body))}, nil
 	}
-	return nil, errors.New("connection refused")
+	return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 }
 
 func (p *clientPorts) serve(h *machine.Host, r *http.Request) ([]byte, error) {
