@@ -60,7 +60,7 @@ func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 		"../cmd/scaffold/template/compose.yaml.tmpl": `stop_grace_period: (\d+)s`,
 		"compose/compose.yaml":                       `stop_grace_period: (\d+)s`,
 		"kubernetes/ringmaster.yaml":                 `terminationGracePeriodSeconds: (\d+)`,
-		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: {{ add \$stopWait \$handover (\d+) }}`,
+		"helm/ringmaster/templates/_env.tpl":         `add \$stopWait \(max \$handover \$drain\) (\d+)`,
 	} {
 		text, err := os.ReadFile(filepath.Join(deployDir, file))
 		if err != nil {
@@ -76,7 +76,7 @@ func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 		if !strings.HasPrefix(file, "helm/") { // the chart adds its own setting
 			least += cluster.DefaultTaskHandover
 		}
-		if strings.Contains(string(text), "preStop") {
+		if strings.Contains(string(text), "preStop") || strings.HasPrefix(file, "helm/") {
 			least += 5 * time.Second
 		}
 		if limit := time.Duration(seconds) * time.Second; err != nil || limit <= least {
