@@ -53,15 +53,22 @@ func TestProgramsOfTheNewestReleaseCompile(t *testing.T) {
 	t.Run("examples", func(t *testing.T) { compileExamples(t, program, release.Dir(), today) })
 }
 
-func (c command) createsProject() bool { return strings.HasPrefix(c.text, "ringmaster new ") }
+func (c command) createsProject() bool { return newProject.MatchString(c.text) }
 
-var writesProject = regexp.MustCompile(`^(ringmaster (new|generate)|cd|mkdir|rm|cat >)`)
+var (
+	newProject    = regexp.MustCompile(`^ringmaster new \w`) // 'new .' only adds a page
+	writesProject = regexp.MustCompile(`^(ringmaster (new|generate)|cd|mkdir|rm|cat >)`)
+)
 
 // writeAndCompile returns the commands that write a page's project, for today's checkout, and one that compiles it.
 func writeAndCompile(commands []command, today string) []command {
-	kept := []command{{text: "export RINGMASTER_RINGMASTER='" + today + "'"}}
+	var kept []command
 	for _, c := range commands {
+		if c.createsProject() {
+			c.text += " --ringmaster '" + today + "'"
+		}
 		if c.edits != "" || writesProject.MatchString(c.text) {
+			c.text = strings.TrimSuffix(c.text, " && go build")
 			c.output = nil
 			kept = append(kept, c)
 		}
