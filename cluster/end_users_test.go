@@ -258,8 +258,8 @@ func testForwardedEndUsers(t *testing.T) {
 				s.expect(token, requests[0], http.StatusForbidden, "")
 			}
 		}
-		// A proxy removes the headers that Connection names. The request must not become the node's own.
-		s.expect(token, httpRequest("POST "+diaries+"bob/Read", `""`, "Connection", "Authorization"), http.StatusUnauthorized, "")
+		// A proxy removes the headers that Connection names. The request must stay the user's, and not become the node's own.
+		s.expect(token, httpRequest("POST "+diaries+"bob/Read", `""`, "Connection", "Authorization"), http.StatusForbidden, "alice needs")
 	}
 }
 
