@@ -149,6 +149,8 @@ func (q ListQuery) checkOptions() error {
 			q.First, q.Last)
 	case strings.Contains(q.First+q.Last, "\x00") || !utf8.ValidString(q.First) || !utf8.ValidString(q.Last):
 		return invalidf("the first or last key has a zero byte or is not valid UTF-8, unlike all keys of actors")
+	case !utf8.ValidString(q.Prefix) || !utf8.ValidString(q.After):
+		return invalidf("the prefix or the position of the page is not valid UTF-8, unlike all keys of actors")
 	}
 	return nil
 }

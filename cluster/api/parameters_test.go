@@ -26,6 +26,18 @@ func TestMalformedParametersAreNeverDropped(t *testing.T) {
 	}
 }
 
+// Such text could not be sent to another node, so the request would time out like one in an outage.
+func TestParametersThatAreNotUTF8AreRefused(t *testing.T) {
+	n := start(t)
+	for _, path := range []string{
+		"/v1/actors/counter?prefix=", "/v1/actors/counter?after=", "/v1/actors/counter/ann?bucket=", "/v1/counts?prefix=",
+	} {
+		if a := n.do(http.MethodGet, path+"caf%E9", ""); a.status != http.StatusBadRequest || !strings.Contains(a.body, "UTF-8") {
+			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+}
+
 func TestBooleanParameterWithoutValueIsTrue(t *testing.T) {
 	n := start(t)
 	n.do(http.MethodPost, "/v1/actors/counter/ann/Add", `{"delta":1}`)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -41,6 +42,8 @@ func ParseRepeatingQuery(r *http.Request, repeatable string, names ...string) (u
 			return nil, Invalid("%s", text)
 		case len(given) > 1 && name != repeatable:
 			return nil, Invalid("the parameter %s is given %d times; give it once", name, len(given))
+		case name != "from" && !utf8.ValidString(strings.Join(given, " ")): // only the key of a bucket's entry may be binary
+			return nil, Invalid("the parameter %s is not valid UTF-8; percent-encode text as UTF-8, such as %%C3%%A9 for é", name)
 		}
 	}
 	return values, nil
