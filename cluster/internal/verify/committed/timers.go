@@ -161,7 +161,8 @@ func (l *Log) openTimers(since int64) string {
 	if first == nil {
 		return ""
 	}
-	return fmt.Sprintf("the timer %q of %s, due at %d, did not fire", first.change.GetName(), first.by.Actor, first.due())
+	return fmt.Sprintf("the timer %q of %s, due at %s, did not fire", first.change.GetName(), first.by.Actor,
+		time.Unix(0, first.due()).UTC().Format(time.RFC3339Nano))
 }
 
 // NextDue is when the last one-time timer or retry of a task is due; 0: there is none. It ignores the
