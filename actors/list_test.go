@@ -77,6 +77,7 @@ func TestQuestionChecksTheOptions(t *testing.T) {
 		{actors.ListQuery{OrderBy: "a", CountOnly: true}, ""},
 		{actors.ListQuery{CountOnly: true, States: true}, "a count has no states"},
 		{actors.ListQuery{Limit: 1000}, ""},
+		{actors.ListQuery{Prefix: "caf\xe9"}, "not valid UTF-8"},
 		{actors.ListQuery{Limit: 1001}, "at most 1000 actors"},
 		{actors.ListQuery{Limit: -1, Where: "a = 1"}, "at most 1000 actors"},
 		{actors.ListQuery{Offset: -1}, "is negative"},

@@ -28,7 +28,7 @@
 // # What is the same as on a cluster
 //
 //  1. Handlers run on the same [actors.Activation] as on a node, with the same limits and error
-//     texts.
+//     texts. Only a node counts index entries toward the size of a turn.
 //  2. A turn takes effect as a whole or not at all. After a panic, the caller gets CodeFailed, and
 //     the actor restarts from its stored state.
 //  3. States are encoded and decoded whenever an actor is activated; see [World.Passivate] and
