@@ -142,7 +142,7 @@ func strainedBehaviors() []*actors.Behavior {
 			return wrapperspb.String(dossierContent{summary(v.State), summary(page)}.String()), nil
 		}),
 	}
-	for _, fields := range strings.Fields("- n p s np ns pn ps sn sp nps nsp pns psn snp spn") {
+	for fields := range strings.FieldsSeq("- n p s np ns pn ps sn sp nps nsp pns psn snp spn") {
 		var more []string
 		for _, letter := range strings.Trim(fields, "-") {
 			more = append(more, map[rune]string{'n': "name", 'p': "package", 's': "syntax"}[letter])

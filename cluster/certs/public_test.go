@@ -163,8 +163,19 @@ func TestPublicCertificateKeepsItsIntermediate(t *testing.T) {
 	pems := map[string][]byte{}
 	templates := map[string]*x509.Certificate{}
 	for _, c := range [][2]string{
-		{"root", "root"}, {"r1", "root"}, {"r2", "root"}, {"sub", "r1"}, {"root2", "root2"}, {"x1", "root2"},
-		{"old", "r1"}, {"deep", "sub"}, {"same", "r1"}, {"other", "r2"}, {"direct", "root"}, {"moved", "x1"}, {"private", "root2"},
+		{"root", "root"},
+		{"r1", "root"},
+		{"r2", "root"},
+		{"sub", "r1"},
+		{"root2", "root2"},
+		{"x1", "root2"},
+		{"old", "r1"},
+		{"deep", "sub"},
+		{"same", "r1"},
+		{"other", "r2"},
+		{"direct", "root"},
+		{"moved", "x1"},
+		{"private", "root2"},
 	} {
 		name, issuer := c[0], c[1]
 		keys[name] = newECKey(t)

@@ -40,7 +40,7 @@ func (f *Forwarder) pass(w http.ResponseWriter, r *http.Request, to hop) {
 	// The other node may answer while the body is still on its way. Without this, net/http would then consume the rest.
 	_ = http.NewResponseController(w).EnableFullDuplex() // middleware may hide it; see lentBody.Read
 	body := &lentBody{body: r.Body, interruptible: r.ProtoMajor > 1}
-	defer body.takeBack()
+	defer func() { _ = body.takeBack() }() // the error handler has reported a broken body
 	in := r.Clone(ctx)
 	in.Body = body
 	// This node has checked the origin of the page, and tells the client when to send its body. A node ignores the headers that
