@@ -255,6 +255,9 @@ upgrade: $(CLIENTS) ## upgrade real processes from RELEASE (all, newest or a ver
 	$(GO_TEST) ./cluster/chaos -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'
 	$(GO_TEST) ./clients -timeout 20m -v -run '^TestReleasedPackages$$' -args -clients.releases='$(RELEASE)' -clients.commands=1000
 
+released: ## compile the manual's programs, the examples and the new projects of the newest release against this code
+	$(GO_TEST) ./internal/dev/doctest -timeout 20m -run '^TestProgramsOfTheNewestReleaseCompile$$' -args -released
+
 LIFE     ?= 5m
 SECRET   ?= false
 FIREWALL ?= false

@@ -1,13 +1,13 @@
 package doctest
 
 import (
+	"flag"
 	"io/fs"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -16,22 +16,22 @@ import (
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
+var compileReleased = flag.Bool("released", false, "compile the documented programs of the newest release")
+
 // compileAll compiles a module's packages and their tests, without linking them.
 const compileAll = "go list -mod=mod -export -test ./..."
 
 // A program that follows the user docs of the newest release keeps working. So that release's manual, examples and new projects
 // compile against today's code. No other export is promised.
 func TestProgramsOfTheNewestReleaseCompile(t *testing.T) {
-	testkit.Slow(t)
-	if runtime.GOOS == "windows" {
-		t.Skip("the sessions need bash with process groups")
+	if !*compileReleased {
+		t.Skip("it builds a release from the history of the repository: make released")
 	}
 	release := testkit.OpenRelease(t, released.Newest())
 	today, err := filepath.Abs(testkit.Root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.DependOn(t, "cmd/ringmaster")
 	program := filepath.Join(t.TempDir(), "ringmaster")
 	if err := os.Rename(release.Build(t, "cmd/ringmaster"), program); err != nil {
 		t.Fatal(err)
