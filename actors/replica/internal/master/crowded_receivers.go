@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"time"
@@ -25,6 +26,8 @@ const (
 	// lockedWaitMax limits the waits of a transaction's sends, whatever its deadline, until one of them has been late. The
 	// transaction then starts again at that receiver's gate, which bounds the number that wait with locks.
 	lockedWaitMax = 750 * time.Millisecond
+	// receiverKept is how long a receiver that is no longer crowded keeps its estimate. Refused callers return in waves.
+	receiverKept = 4 * time.Second
 	// receiverGate starts the name of a receiver's gate.
 	receiverGate = "@"
 )
@@ -33,6 +36,8 @@ const (
 type crowdedReceiver struct {
 	reported int64
 	until    uint64
+	// took is how long its recent transactions took from their first lock to their success, or 0.
+	took time.Duration
 }
 
 func gateOfReceiver(tag uint32) string { return fmt.Sprintf("%s%08x", receiverGate, tag) }
@@ -63,7 +68,7 @@ func (cs *crowds) report(t *turn, tags ...uint32) {
 		return
 	}
 	for _, tag := range tags {
-		cs.receivers[tag] = crowdedReceiver{reported: cs.env.Cfg.Steady(), until: cs.crowdedUntil()}
+		cs.receivers[tag] = crowdedReceiver{reported: cs.env.Cfg.Steady(), until: cs.crowdedUntil(), took: cs.receivers[tag].took}
 		if t.visit != nil && t.visit.receiver == tag {
 			t.visit.conflicts++
 		}
@@ -72,11 +77,40 @@ func (cs *crowds) report(t *turn, tags ...uint32) {
 
 // prolongReceiver keeps a receiver crowded while its gate makes transactions wait.
 func (cs *crowds) prolongReceiver(tag uint32) {
-	cs.receivers[tag] = crowdedReceiver{reported: cs.receivers[tag].reported, until: cs.crowdedUntil()}
+	r := cs.receivers[tag]
+	r.until = cs.crowdedUntil()
+	cs.receivers[tag] = r
+}
+
+// noteDecision measures a transaction for the crowded receivers that its first turn names. The gate's mean stay would not do: most
+// stays at the gate of a slow receiver end with an early refusal.
+func (cs *crowds) noteDecision(p *preparedTurn) {
+	succeeded := p.turn.Atomic == nil && p.decision.rejection == nil && !p.loaded
+	if !succeeded || len(cs.receivers) == 0 {
+		return
+	}
+	took := time.Duration(cs.env.Cfg.Steady() - p.lockedAt)
+	for _, s := range p.row.GetSends() {
+		tag := protocol.ActorTag(s.GetKind(), s.GetKey())
+		if r, known := cs.receivers[tag]; known {
+			// Slow receivers give too few samples for a meanTime. An estimate that is too high would refuse calls, so it falls at once.
+			r.took = min((3*cmp.Or(r.took, took)+took)/4, took)
+			cs.receivers[tag] = r
+		}
+	}
+}
+
+// tooSlowFor reports whether the transactions of a call's receiver take longer than its caller still waits. Neither an open gate nor a
+// free receiver would refuse the call, although it may have waited long for room. The refusal does not keep the receiver crowded, so
+// a wrong estimate ends.
+func (cs *crowds) tooSlowFor(t *turn) bool {
+	took := cs.receivers[t.receiver].took
+	return took > 0 && t.deadline != 0 && t.mayBeLate() && took+took/8 > t.timeLeft(cs.env)
 }
 
 func (cs *crowds) forgetReceivers() {
-	maps.DeleteFunc(cs.receivers, func(_ uint32, r crowdedReceiver) bool { return r.until < cs.env.Tick })
+	kept := uint64(receiverKept / cs.env.Cfg.Limits.Tick)
+	maps.DeleteFunc(cs.receivers, func(_ uint32, r crowdedReceiver) bool { return r.until+kept < cs.env.Tick })
 }
 
 // holdsBack reports whether a turn would start a transaction with a crowded receiver. It must then run again, after the gate.
@@ -89,12 +123,17 @@ func (cs *crowds) holdsBack(a *activation, t *turn, done *turns.Turn) bool {
 	var chosen uint32
 	for _, s := range done.Effects.Atomic {
 		tag := protocol.ActorTag(s.GetKind(), s.GetKey())
-		if r, crowded := cs.receivers[tag]; crowded && (chosen == 0 || r.reported > cs.receivers[chosen].reported) {
+		r, known := cs.receivers[tag]
+		crowded := known && r.until >= cs.env.Tick
+		if crowded && (chosen == 0 || r.reported > cs.receivers[chosen].reported) {
 			chosen = tag
 		}
 	}
 	if chosen != 0 {
 		cs.env.Reached("a transaction was held back for a crowded receiver")
+		r := cs.receivers[chosen]
+		r.took = cmp.Or(r.took, cs.runner.handlersTime(done.Effects.Atomic))
+		cs.receivers[chosen] = r
 		cs.needsGate(a, t, chosen)
 	}
 	return chosen != 0

@@ -135,3 +135,31 @@ func TestLongWaitsNarrowTheGateOfTheirReceiverOnly(t *testing.T) {
 		wantExactly(t, "conflicts", f.endNextWith(messages.Code_CODE_OK).GetQuestion().GetLeaveGate().GetConflicts(), want)
 	}
 }
+
+func TestCallKeepsTheTimeThatItsReceiversTransactionsTake(t *testing.T) {
+	b := protocol.ActorTag("counter", "b")
+	// A wait of 0 stands for a refusal before the gate.
+	for took, waitMs := range map[time.Duration]uint32{100: 500, 600: 150, 800: 1, 900: 0} {
+		f := newLevel5Fixture(t)
+		f.call(moveOf("a", "b", 1))
+		f.now += int64(took * time.Millisecond)
+		f.replyToNext(&messages.Reply{Code: messages.Code_CODE_OK, Crowded: []uint32{b}})
+		p := f.call(withTimeout(moveOf("a", "b", 2), time.Second))
+		if waitMs == 0 {
+			wantStatuses(t, "OVERLOADED", p)
+		} else {
+			wantExactly(t, "wait at the gate", f.nextEntry().GetWaitMs(), waitMs)
+		}
+	}
+}
+
+func TestCallThatReturnsTooLateFromAGateIsRefused(t *testing.T) {
+	f := newLevel5Fixture(t)
+	f.crowds.receivers[protocol.ActorTag("counter", "b")] = crowdedReceiver{until: f.crowds.crowdedUntil(), took: 600 * time.Millisecond}
+	p := f.call(withTimeout(moveOf("a", "b", 1), time.Second))
+	id := f.nextEntry().GetId()
+	f.now += int64(400 * time.Millisecond)
+	f.endNextWith(messages.Code_CODE_OK)
+	wantStatuses(t, "OVERLOADED", p)
+	wantExactly(t, "leaves the gate", f.endNextWith(messages.Code_CODE_OK).GetQuestion().GetLeaveGate().GetId(), id)
+}

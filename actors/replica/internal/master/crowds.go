@@ -111,7 +111,11 @@ func (cs *crowds) divert(a *activation) {
 			sendStays = sendStays || isSend
 			return false
 		}
-		cs.sendToGate(a, t)
+		if cs.tooSlowFor(t) {
+			cs.runner.refuseCall(t)
+		} else {
+			cs.sendToGate(a, t)
+		}
 		return true
 	})
 }
@@ -143,7 +147,10 @@ func (v *visit) ask() {
 	ask := &messages.EnterGate{Gate: v.gate, Id: v.id, Began: t.began}
 	if t.deadline != 0 {
 		// Under lasting overload, each transaction waits about this long. It needs the rest of its time for its sends and commits.
-		ask.WaitMs = uint32(max(t.timeLeft(env).Milliseconds()/2, 1)) // 0 means no limit
+		// With slow receivers it needs more.
+		left, _ := t.waitLeft(env)
+		wait := min(t.timeLeft(env)/2, left-v.crowds.receivers[v.receiver].took)
+		ask.WaitMs = uint32(max(wait.Milliseconds(), 1)) // 0 means no limit
 	}
 	env.Cfg.Submit(&messages.Call{
 		Question:  &messages.Question{Question: &messages.Question_EnterGate{EnterGate: ask}},
@@ -179,6 +186,11 @@ func (v *visit) Deliver() {
 	}
 	// After any other error, the turn runs without its gate, which affects only speed.
 	if turns[0].deadline != 0 && code == messages.Code_CODE_OVERLOADED {
+		if v.receiver != 0 {
+			v.prolong()
+		}
+		cs.runner.refuseCall(turns[0])
+	} else if cs.tooSlowFor(turns[0]) { // on a congested loop, even the way through an open gate takes long
 		cs.runner.refuseCall(turns[0])
 	} else if turns[0].Delivery != nil {
 		a.requeue(turns) // later sends may have arrived

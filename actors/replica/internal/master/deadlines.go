@@ -126,10 +126,24 @@ func (rn *runner) isLate(a *activation, t *turn, now int64) bool {
 	if a.likelyPrepares(t) {
 		locked = a.lockTime.mean
 	}
+	if rest := t.Atomic.GetRest(); len(rest) > 0 && now > t.Limit.Grace { // lockTime learns slowly, and only up to lockTimeMax
+		locked = max(locked, rn.handlersTime(rest))
+	}
 	if t.began != 0 && t.Atomic == nil { // it returns from a gate or a conflict, and may be its actor's first transaction
 		locked = max(locked, rn.ledger.congestion.wayBack())
 	}
 	return rn.host.Turns.Costs.Late(rn.limitNow(t), t.Method, now, locked)
+}
+
+// handlersTime returns how long the handlers of some sends take together, as far as this node has run their methods.
+func (rn *runner) handlersTime(sends []*messages.Send) (sum time.Duration) {
+	for _, s := range sends {
+		if b := rn.env.Cfg.Behaviors[s.GetKind()]; b != nil {
+			m, _ := b.Method(s.GetMethod())
+			sum += rn.host.Turns.Costs.Mean(m)
+		}
+	}
+	return sum
 }
 
 // dropLate is refuseOverdue before a batch. It spares a long queue the full search.

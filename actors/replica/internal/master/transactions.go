@@ -240,6 +240,7 @@ func (ts *transactions) unlock(p *preparedTurn) {
 	a := p.act
 	a.prepared = nil
 	a.lockTime.add(min(time.Duration(ts.env.Cfg.Steady()-p.lockedAt), lockTimeMax))
+	ts.runner.crowds.noteDecision(p)
 	ts.usage.Add(&ts.env.Prepared, -p.weight)
 	if p.decision.rejection != nil && !plantedAbortedStateKept(ts.env) {
 		ts.active.release(a) // its memory has the discarded effects
