@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -64,12 +65,17 @@ var (
 	chainTally   = actors.NewCommand[text, text]("tally", "Chain")
 	slowTally    = actors.NewCommand[text, text]("tally", "Slow")
 	forwardTally = actors.NewCommand[text, text]("tally", "Forward")
+	payTally     = actors.NewCommand[text, text]("tally", "Pay")
+	creditTally  = actors.NewCommand[text, text]("tally", "Credit")
 	askTally     = actors.NewCommand[text, text]("tally", "Ask")
 	readTally    = actors.NewQuery[text, text]("tally", "Read")
 )
 
-// slowHandlerTime is that of Slow and Read.
-const slowHandlerTime = 50 * time.Millisecond
+// slowHandlerTime is that of Slow and Read. creditTime is that of Credit, which Pay sends.
+const slowHandlerTime, creditTime = 50 * time.Millisecond, 200 * time.Millisecond
+
+// threeReceivers is a request of Pay whose handlers take most of a timeout of 1 s.
+const threeReceivers = "stock tax shop"
 
 func tallies() *actors.Behavior {
 	type turn = *actors.Tx[count]
@@ -90,6 +96,18 @@ func tallies() *actors.Behavior {
 		}),
 		actors.On(slowTally, func(tx turn, _ text) (text, error) {
 			spend(slowHandlerTime)
+			tx.State.Value++
+			return nil, nil
+		}),
+		actors.On(payTally, func(tx turn, m text) (text, error) {
+			tx.State.Value++
+			for key := range strings.FieldsSeq(m.GetValue()) {
+				creditTally.Send(tx, key, &wrapperspb.StringValue{}, actors.Atomic())
+			}
+			return nil, nil
+		}),
+		actors.On(creditTally, func(tx turn, _ text) (text, error) {
+			spend(creditTime)
 			tx.State.Value++
 			return nil, nil
 		}),
@@ -115,14 +133,21 @@ type tallyLoad struct {
 	overHTTP bool
 }
 
-// These nodes are some twenty times slower than real ones, so the crowd is twenty times as large for them. The limits leave
-// room for that, and for the scheduler's randomness. Without admission control, most loads get no answer in time at all.
+// bounds has the least shares of the peak at twice its rate and with the crowd, and the largest share of unknown outcomes among failures.
+type bounds struct{ twice, crowd, unknown float64 }
+
+// looseBounds are for the loads that miss the targets, or meet them with too little room for the scheduler's randomness.
+var targets, looseBounds = bounds{0.9, 0.5, 0.01}, bounds{0.7, 0.4, 0.04}
+
+// These nodes are some twenty times slower than real ones, so the crowd is twenty times as large for them. Without admission control,
+// most loads get no answer in time at all.
 func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 	testkit.Slow(t)
 	const s = time.Second
 	loads := map[string]tallyLoad{
 		"votes":    {"Add", "k#", "candidate% district%", 60, 60, s, false},
 		"forwards": {"Forward", "k#", "shop", 1, 4, s, false},
+		"2 slow":   {"Pay", "k#", "stock shop", 1, 1, s, false},
 	}
 	if os.Getenv("LONG") != "" {
 		maps.Copy(loads, map[string]tallyLoad{
@@ -132,6 +157,7 @@ func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 			"one receiver":      {"Add", "k#", "shop", 1, 100, s, false},
 			"chains":            {"Chain", "k#", "order# candidate% district%", 10, 20, s, false},
 			"slow actor":        {"Slow", "k", "", 1, 4, s, false},
+			"3 slow":            {"Pay", "k#", threeReceivers, 1, 1, s, false},
 			"slow query":        {"Read", "k", "", 1, 4, s, false},
 			"asks":              {"Ask", "k#", "shop", 1, 4, s, false},
 			"forwards via HTTP": {"Forward", "k#", "shop", 1, 4, 5 * s, true},
@@ -140,11 +166,15 @@ func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 		})
 	}
 	for name, l := range loads {
-		t.Run(name, func(t *testing.T) { testnodes.InVirtualTime(t, l.compare) })
+		want := looseBounds
+		if slices.Contains([]string{"votes", "forwards", "forwards via HTTP", "slow via HTTP"}, name) {
+			want = targets
+		}
+		t.Run(name, func(t *testing.T) { testnodes.InVirtualTime(t, func(t *testing.T) { l.compare(t, want) }) })
 	}
 }
 
-func (l tallyLoad) compare(t *testing.T) {
+func (l tallyLoad) compare(t *testing.T, want bounds) {
 	local, err := cluster.StartLocal(t.Context(), 3, cluster.Config{
 		Listen: "127.0.0.1:0", Behaviors: []*actors.Behavior{tallies()}, Partitions: 24, Loops: 1, Memory: 2 << 30, Faults: slowLoop{},
 		Logger: slog.New(slog.DiscardHandler),
@@ -180,16 +210,18 @@ func (l tallyLoad) compare(t *testing.T) {
 		_, err := actors.NewCommand[text, text]("tally", l.method).Call(ctx, c, key, wrapperspb.String(request))
 		return err
 	}
-	peak := l.measure(t, call, 0, l.callers)
-	if got := l.measure(t, call, int(2*peak), 0); got < 0.7*peak {
-		t.Errorf("twice the peak rate: %.0f calls per second are answered in time, want 70 %% of %.0f", got, peak)
+	peak := l.measure(t, want, call, 0, l.callers)
+	if got := l.measure(t, want, call, int(2*peak), 0); got < want.twice*peak {
+		t.Errorf("twice the peak rate: %.1f calls per second are answered in time, want %v of %.1f", got, want.twice, peak)
 	}
 	crowd := crowdCallers
 	if l.overHTTP {
 		crowd = 400 // the network in memory accepts no more connections at once
+	} else if l.request == threeReceivers {
+		crowd = crowdCallers / 20 // these nodes would need more time to read a larger wave of calls than the handlers leave
 	}
-	if got := l.measure(t, call, 0, crowd); got < 0.4*peak {
-		t.Errorf("%d callers: %.0f calls per second are answered in time, want 40 %% of %.0f", crowd, got, peak)
+	if got := l.measure(t, want, call, 0, crowd); got < want.crowd*peak {
+		t.Errorf("%d callers: %.1f calls per second are answered in time, want %v of %.1f", crowd, got, want.crowd, peak)
 	}
 }
 
@@ -223,7 +255,7 @@ func (l tallyLoad) post(ctx context.Context, web *http.Client, url, body string)
 }
 
 // measure returns the calls per second that succeed in time, and checks that the others are refusals.
-func (l tallyLoad) measure(t *testing.T, call func() error, rate, callers int) float64 {
+func (l tallyLoad) measure(t *testing.T, want bounds, call func() error, rate, callers int) float64 {
 	var mu sync.Mutex
 	var failed, unknown int
 	var example error
@@ -243,10 +275,14 @@ func (l tallyLoad) measure(t *testing.T, call func() error, rate, callers int) f
 		running.Go(call)
 	}
 	running.Wait(2 * l.timeout)
-	perSecond := running.Measure(3 * l.timeout).PerSecond()
+	span := 3 * l.timeout
+	if l.method == payTally.Name() {
+		span *= 4 // only two calls end in a second
+	}
+	perSecond := running.Measure(span).PerSecond()
 	succeeded := running.Stop(t.Context())
-	t.Logf("rate %d, %d callers: %.0f/s; %d succeeded, %d failed, %d unknown", rate, callers, perSecond, succeeded, failed, unknown)
-	if 25*unknown > failed {
+	t.Logf("rate %d, %d callers: %.1f/s; %d succeeded, %d failed, %d unknown", rate, callers, perSecond, succeeded, failed, unknown)
+	if float64(unknown) > want.unknown*float64(failed) {
 		t.Errorf("%d of %d failures are no refusals, such as: %v", unknown, failed, example)
 	}
 	return perSecond
