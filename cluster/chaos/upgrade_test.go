@@ -110,18 +110,14 @@ func upgradeCluster(t *testing.T, older, newer string) uint32 {
 	if hasRuns != (level >= workflowsLevel) {
 		t.Fatalf("the release has level %d, and workflows: %t", level, hasRuns)
 	}
-	mixed, upgraded := "none", "none"
-	if level < newest {
-		mixed, upgraded = "mixed", "not-finalized"
-	}
-	u.state("n1", mixed)
+	u.state("n1", "mixed")
 	u.restart(older, "n1")
 	u.restart(newer, "n2")
 	if level >= sharedLogsLevel {
 		u.split(newer)
 	}
 	u.restart(newer, "n3", "n1")
-	u.state("n1", upgraded)
+	u.state("n1", "not-finalized")
 	u.writeValues()
 	if hasRuns {
 		u.openApproval("of-the-new-program")
@@ -137,9 +133,7 @@ func upgradeCluster(t *testing.T, older, newer string) uint32 {
 
 	u.load()
 	u.restart(newer, p.Nodes()...)
-	if level < newest {
-		u.finalize()
-	}
+	u.finalize()
 	u.stopLoad()
 	if hasRuns {
 		u.releaseTask("upgraded")
@@ -339,12 +333,16 @@ func (u *upgrading) upgrade(method, node, path string) (view struct {
 	return view
 }
 
+// state waits for a state of the upgrade. An upgrade that keeps the feature level has only the state "none".
 func (u *upgrading) state(node, want string) {
 	u.t.Helper()
 	u.wait("the upgrade to be "+want, func() bool {
 		view := u.upgrade(http.MethodGet, node, "/v1/upgrade")
 		if view.Level > u.level {
 			u.t.Fatalf("level %d is used before the upgrade is finalized", view.Level)
+		}
+		if view.NewestLevel == u.level {
+			return view.State == "none"
 		}
 		return view.State == want
 	})
@@ -353,7 +351,10 @@ func (u *upgrading) state(node, want string) {
 func (u *upgrading) finalize() {
 	u.t.Helper()
 	u.upgrade(http.MethodPost, "n1", "/v1/upgrade/finalize")
-	u.wait("the newer level to be used", func() bool { return u.upgrade(http.MethodGet, "n1", "/v1/upgrade").Level > u.level })
+	u.wait("the newest level to be used", func() bool {
+		view := u.upgrade(http.MethodGet, "n1", "/v1/upgrade")
+		return view.State != "" && view.Level == view.NewestLevel
+	})
 }
 
 // groups returns the number of logs that n1 knows, including the system partition's.
