@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 )
 
 // This file has the wide transactions of upgradeFormat4. Each actor records which program has run its part.
@@ -25,6 +26,9 @@ func (u *format4) keysOfWideTransaction(prefix string) (keys []string) {
 		u.t.Fatalf("the actors have only the groups %v", groups)
 	}
 	route := []int{0, 0, 0, 1, 1, 2, 0, 1, 1, 2}
+	if feature.WideSegments.At(u.level) {
+		route[5] = 0 // the master sorts the sends by group, so this actor would commit with the last one
+	}
 	for i := 0; len(keys) < len(route); i++ {
 		key := fmt.Sprint(prefix, i)
 		if byPartition[ring.Partition("wide", key, upgradePartitions)] == groups[route[len(keys)]] {
