@@ -204,10 +204,19 @@ func TestPublicCertificateKeepsItsIntermediate(t *testing.T) {
 		before, after string
 		accepted      bool
 	}{
-		{"old r1", "same", false}, {"old r1", "other", false}, {"old r1", "other r1", false}, {"old r1 root", "same root", false},
+		{"old r1", "same", false},
+		{"old r1", "other", false},
+		{"old r1", "other r1", false},
+		{"old r1 root", "same root", false},
 		{"deep sub r1", "deep sub", false},
-		{"old r1", "other r2", true}, {"old r1 root", "same r1", true}, {"old r1", "direct", true}, {"old r1", "moved x1", true},
-		{"old r1", "private root2", true}, {"direct root", "private", true}, {"old", "same", true}, {"old r1", "deep r1 sub", true},
+		{"old r1", "other r2", true},
+		{"old r1 root", "same r1", true},
+		{"old r1", "direct", true},
+		{"old r1", "moved x1", true},
+		{"old r1", "private root2", true},
+		{"direct root", "private", true},
+		{"old", "same", true},
+		{"old r1", "deep r1 sub", true},
 	} {
 		write(test.before)
 		s, err := NewPublicSource(file, file, nil)
