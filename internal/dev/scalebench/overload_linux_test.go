@@ -22,8 +22,11 @@ import (
 
 var callTimeout = flag.Duration("call-timeout", time.Second, "timeout of each call in BenchmarkOverload")
 
-// BenchmarkOverload compares the calls that are answered in time under overload with the peak, which is the rate of -callers callers.
-// One overload starts calls at twice that rate, however many are open. The other has 4,000 callers.
+// peakCallers are the numbers of callers with which BenchmarkOverload looks for the peak.
+var peakCallers = []int{64, 256, 1024}
+
+// BenchmarkOverload compares the calls that are answered in time under overload with the peak, which is the best rate of any number
+// of callers. One overload has 4,000 callers. The other starts calls at twice the peak rate, however many are open.
 func BenchmarkOverload(b *testing.B) {
 	b.Run("writes", func(b *testing.B) {
 		n := start(b, cluster.DefaultPartitions)
@@ -69,15 +72,16 @@ func (n *nodes) overload(next func() *messages.Call) {
 	debug.SetGCPercent(400) // as in "ringmaster bench"
 	c := n.dial()
 	defer c.Close()
-	var failed, unknown atomic.Int64
+	var failed, unknown int64
 	measure := func(rate, callers int) float64 {
+		var refused, others atomic.Int64
 		l := load.New(n.b.Context(), func(err error) {
-			failed.Add(1)
-			if !isRefusal(err) {
-				unknown.Add(1)
+			if isRefusal(err) {
+				refused.Add(1)
+			} else {
+				others.Add(1)
 			}
 		})
-		defer l.Stop(n.b.Context())
 		start := func(done func(error)) { callInTime(c, next(), done) }
 		if rate > 0 {
 			l.Pace(rate, start)
@@ -86,20 +90,32 @@ func (n *nodes) overload(next func() *messages.Call) {
 			l.Chain(start)
 		}
 		l.Wait(*warmup)
-		return l.Measure(*duration).PerSecond()
+		before := n.cpu()
+		perSecond := l.Measure(*duration).PerSecond()
+		cores := (n.cpu() - before).Seconds() / duration.Seconds()
+		l.Stop(n.b.Context())
+		n.b.Logf("rate %d, %d callers: %.0f/s on %.2f cores; %d refused, %d unknown",
+			rate, callers, perSecond, cores, refused.Load(), others.Load())
+		failed += refused.Load() + others.Load()
+		unknown += others.Load()
+		return perSecond
 	}
 	var peaks, twice, crowd []float64
 	for range *runs {
-		peak := measure(0, n.callers)
+		var peak float64
+		for _, callers := range peakCallers {
+			peak = max(peak, measure(0, callers))
+		}
+		withCrowd := measure(0, crowdCallers)
+		peak = max(peak, withCrowd)
 		peaks = append(peaks, peak)
+		crowd = append(crowd, withCrowd/peak)
 		twice = append(twice, measure(max(int(2*peak), 1), 0)/peak)
-		crowd = append(crowd, measure(0, crowdCallers)/peak)
 	}
-	n.b.Logf("peaks %.0f, ratios at twice the rate %.2f, with the crowd %.2f; %d failures", peaks, twice, crowd, failed.Load())
 	n.b.ReportMetric(load.Median(peaks), "peak/s")
 	n.b.ReportMetric(load.Median(twice), "twice-ratio")
 	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")
-	n.b.ReportMetric(100*float64(unknown.Load())/float64(max(failed.Load(), 1)), "%unknown")
+	n.b.ReportMetric(100*float64(unknown)/float64(max(failed, 1)), "%unknown")
 }
 
 // callInTime makes a call. A success after its timeout counts as an unknown outcome, which is what a caller with a context would get.
