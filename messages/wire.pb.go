@@ -189,6 +189,59 @@ func (Code) EnumDescriptor() ([]byte, []int) {
 	return file_wire_proto_rawDescGZIP(), []int{1}
 }
 
+// Bottleneck is what has more calls than it can run in time.
+type Bottleneck int32
+
+const (
+	// The cause is neither of these, or depends on the call's payload.
+	Bottleneck_BOTTLENECK_UNSPECIFIED Bottleneck = 0
+	// The master of the call's partition, whichever actors the calls are for.
+	Bottleneck_BOTTLENECK_MASTER Bottleneck = 1
+	// The actor of the call.
+	Bottleneck_BOTTLENECK_ACTOR Bottleneck = 2
+)
+
+// Enum value maps for Bottleneck.
+var (
+	Bottleneck_name = map[int32]string{
+		0: "BOTTLENECK_UNSPECIFIED",
+		1: "BOTTLENECK_MASTER",
+		2: "BOTTLENECK_ACTOR",
+	}
+	Bottleneck_value = map[string]int32{
+		"BOTTLENECK_UNSPECIFIED": 0,
+		"BOTTLENECK_MASTER":      1,
+		"BOTTLENECK_ACTOR":       2,
+	}
+)
+
+func (x Bottleneck) Enum() *Bottleneck {
+	p := new(Bottleneck)
+	*p = x
+	return p
+}
+
+func (x Bottleneck) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Bottleneck) Descriptor() protoreflect.EnumDescriptor {
+	return file_wire_proto_enumTypes[2].Descriptor()
+}
+
+func (Bottleneck) Type() protoreflect.EnumType {
+	return &file_wire_proto_enumTypes[2]
+}
+
+func (x Bottleneck) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Bottleneck.Descriptor instead.
+func (Bottleneck) EnumDescriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{2}
+}
+
 // Call runs one method of one actor.
 type Call struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2889,7 +2942,9 @@ type Reply struct {
 	Origin uint32 `protobuf:"fixed32,161,opt,name=origin,proto3" json:"origin,omitempty"`
 	// In the answer to an atomic send: the tags of the actors for which it or a later send has waited long. It affects only
 	// speed, and is not stored. Releases before 0.8 ignore it.
-	Crowded       []uint32 `protobuf:"fixed32,162,rep,packed,name=crowded,proto3" json:"crowded,omitempty"`
+	Crowded []uint32 `protobuf:"fixed32,162,rep,packed,name=crowded,proto3" json:"crowded,omitempty"`
+	// With CODE_OVERLOADED: where the client should send fewer calls.
+	Bottleneck    Bottleneck `protobuf:"varint,163,opt,name=bottleneck,proto3,enum=ringmaster.Bottleneck" json:"bottleneck,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3104,6 +3159,13 @@ func (x *Reply) GetCrowded() []uint32 {
 		return x.Crowded
 	}
 	return nil
+}
+
+func (x *Reply) GetBottleneck() Bottleneck {
+	if x != nil {
+		return x.Bottleneck
+	}
+	return Bottleneck_BOTTLENECK_UNSPECIFIED
 }
 
 // CallBatch carries calls on client connections.
@@ -6528,7 +6590,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\x86\x06\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\xbf\x06\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -6557,7 +6619,10 @@ const file_wire_proto_rawDesc = "" +
 	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\x12\x13\n" +
 	"\x04lock\x18\xa0\x01 \x01(\x06R\x04lock\x12\x17\n" +
 	"\x06origin\x18\xa1\x01 \x01(\aR\x06origin\x12\x19\n" +
-	"\acrowded\x18\xa2\x01 \x03(\aR\acrowded\"3\n" +
+	"\acrowded\x18\xa2\x01 \x03(\aR\acrowded\x127\n" +
+	"\n" +
+	"bottleneck\x18\xa3\x01 \x01(\x0e2\x16.ringmaster.BottleneckR\n" +
+	"bottleneck\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +
@@ -6864,7 +6929,12 @@ const file_wire_proto_rawDesc = "" +
 	"\vCODE_FENCED\x10\f\x12\x12\n" +
 	"\x0eCODE_TOO_EARLY\x10\r\x12\x12\n" +
 	"\x0eCODE_FORBIDDEN\x10\x0e\x12\x18\n" +
-	"\x14CODE_UNAUTHENTICATED\x10\x0fB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\x14CODE_UNAUTHENTICATED\x10\x0f*U\n" +
+	"\n" +
+	"Bottleneck\x12\x1a\n" +
+	"\x16BOTTLENECK_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11BOTTLENECK_MASTER\x10\x01\x12\x14\n" +
+	"\x10BOTTLENECK_ACTOR\x10\x02B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_wire_proto_rawDescOnce sync.Once
@@ -6878,212 +6948,214 @@ func file_wire_proto_rawDescGZIP() []byte {
 	return file_wire_proto_rawDescData
 }
 
-var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
-	(*Call)(nil),               // 2: ringmaster.Call
-	(*Follow)(nil),             // 3: ringmaster.Follow
-	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
-	(*Attachment)(nil),         // 5: ringmaster.Attachment
-	(*CallerClaim)(nil),        // 6: ringmaster.CallerClaim
-	(*Question)(nil),           // 7: ringmaster.Question
-	(*Hurry)(nil),              // 8: ringmaster.Hurry
-	(*TogetherReplies)(nil),    // 9: ringmaster.TogetherReplies
-	(*AskErasures)(nil),        // 10: ringmaster.AskErasures
-	(*ListActors)(nil),         // 11: ringmaster.ListActors
-	(*ReadPage)(nil),           // 12: ringmaster.ReadPage
-	(*ActorList)(nil),          // 13: ringmaster.ActorList
-	(*ListedActor)(nil),        // 14: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 15: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 16: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 17: ringmaster.ReadActor
-	(*ReadEntries)(nil),        // 18: ringmaster.ReadEntries
-	(*EntryPage)(nil),          // 19: ringmaster.EntryPage
-	(*ActorState)(nil),         // 20: ringmaster.ActorState
-	(*Related)(nil),            // 21: ringmaster.Related
-	(*PendingSends)(nil),       // 22: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 23: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 24: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 25: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 26: ringmaster.EventPosition
-	(*EventList)(nil),          // 27: ringmaster.EventList
-	(*Event)(nil),              // 28: ringmaster.Event
-	(*AskOutcome)(nil),         // 29: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 30: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 31: ringmaster.Reply
-	(*CallBatch)(nil),          // 32: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 33: ringmaster.ReplyBatch
-	(*Route)(nil),              // 34: ringmaster.Route
-	(*RaftBatch)(nil),          // 35: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 36: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 37: ringmaster.Row
-	(*SnapshotAck)(nil),        // 38: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 39: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 40: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 41: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 42: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 43: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 44: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 45: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 46: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 47: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 48: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 49: ringmaster.ClusterHealth
-	(*ZoneHealth)(nil),         // 50: ringmaster.ZoneHealth
-	(*JoiningNode)(nil),        // 51: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 52: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 53: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 54: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 55: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 56: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 57: ringmaster.TableUpdate
-	(*TableChange)(nil),        // 58: ringmaster.TableChange
-	(*TableRequest)(nil),       // 59: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 60: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 61: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 62: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 63: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 64: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 65: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 66: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 67: ringmaster.Mastership
-	(*RequestID)(nil),          // 68: ringmaster.RequestID
-	(*Cause)(nil),              // 69: ringmaster.Cause
-	(*TraceContext)(nil),       // 70: ringmaster.TraceContext
-	(*FindActors)(nil),         // 71: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 72: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 73: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 74: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 75: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 76: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 77: ringmaster.ReadUnlock
-	(*EnterGate)(nil),          // 78: ringmaster.EnterGate
-	(*LeaveGate)(nil),          // 79: ringmaster.LeaveGate
-	(*MergePartitions)(nil),    // 80: ringmaster.MergePartitions
-	(*MergedPartitions)(nil),   // 81: ringmaster.MergedPartitions
-	(*IndexStatus)(nil),        // 82: ringmaster.IndexStatus
-	(*BucketWrite)(nil),        // 83: ringmaster.BucketWrite
-	(*TimerChange)(nil),        // 84: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 85: ringmaster.LockedActor
-	(*EventRow)(nil),           // 86: ringmaster.EventRow
-	(*Rejection)(nil),          // 87: ringmaster.Rejection
-	(*Member)(nil),             // 88: ringmaster.Member
-	(*AppliedRow)(nil),         // 89: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 90: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 91: ringmaster.DamageReport
-	(*Backlog)(nil),            // 92: ringmaster.Backlog
-	(*ContendedActor)(nil),     // 93: ringmaster.ContendedActor
-	(*TransactionCounts)(nil),  // 94: ringmaster.TransactionCounts
-	(*Assignment)(nil),         // 95: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 96: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 97: ringmaster.StandingState
-	(*Table)(nil),              // 98: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 99: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 100: ringmaster.Purges
-	(*CrashRecords)(nil),       // 101: ringmaster.CrashRecords
+	(Bottleneck)(0),            // 2: ringmaster.Bottleneck
+	(*Call)(nil),               // 3: ringmaster.Call
+	(*Follow)(nil),             // 4: ringmaster.Follow
+	(*CallerClaims)(nil),       // 5: ringmaster.CallerClaims
+	(*Attachment)(nil),         // 6: ringmaster.Attachment
+	(*CallerClaim)(nil),        // 7: ringmaster.CallerClaim
+	(*Question)(nil),           // 8: ringmaster.Question
+	(*Hurry)(nil),              // 9: ringmaster.Hurry
+	(*TogetherReplies)(nil),    // 10: ringmaster.TogetherReplies
+	(*AskErasures)(nil),        // 11: ringmaster.AskErasures
+	(*ListActors)(nil),         // 12: ringmaster.ListActors
+	(*ReadPage)(nil),           // 13: ringmaster.ReadPage
+	(*ActorList)(nil),          // 14: ringmaster.ActorList
+	(*ListedActor)(nil),        // 15: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 16: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 17: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 18: ringmaster.ReadActor
+	(*ReadEntries)(nil),        // 19: ringmaster.ReadEntries
+	(*EntryPage)(nil),          // 20: ringmaster.EntryPage
+	(*ActorState)(nil),         // 21: ringmaster.ActorState
+	(*Related)(nil),            // 22: ringmaster.Related
+	(*PendingSends)(nil),       // 23: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 24: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 25: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 26: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 27: ringmaster.EventPosition
+	(*EventList)(nil),          // 28: ringmaster.EventList
+	(*Event)(nil),              // 29: ringmaster.Event
+	(*AskOutcome)(nil),         // 30: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 31: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 32: ringmaster.Reply
+	(*CallBatch)(nil),          // 33: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 34: ringmaster.ReplyBatch
+	(*Route)(nil),              // 35: ringmaster.Route
+	(*RaftBatch)(nil),          // 36: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 37: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 38: ringmaster.Row
+	(*SnapshotAck)(nil),        // 39: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 40: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 41: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 42: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 43: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 44: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 45: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 46: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 47: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 48: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 49: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 50: ringmaster.ClusterHealth
+	(*ZoneHealth)(nil),         // 51: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 52: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 53: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 54: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 55: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 56: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 57: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 58: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 59: ringmaster.TableChange
+	(*TableRequest)(nil),       // 60: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 61: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 62: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 63: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 64: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 65: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 66: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 67: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 68: ringmaster.Mastership
+	(*RequestID)(nil),          // 69: ringmaster.RequestID
+	(*Cause)(nil),              // 70: ringmaster.Cause
+	(*TraceContext)(nil),       // 71: ringmaster.TraceContext
+	(*FindActors)(nil),         // 72: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 73: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 74: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 75: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 76: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 77: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 78: ringmaster.ReadUnlock
+	(*EnterGate)(nil),          // 79: ringmaster.EnterGate
+	(*LeaveGate)(nil),          // 80: ringmaster.LeaveGate
+	(*MergePartitions)(nil),    // 81: ringmaster.MergePartitions
+	(*MergedPartitions)(nil),   // 82: ringmaster.MergedPartitions
+	(*IndexStatus)(nil),        // 83: ringmaster.IndexStatus
+	(*BucketWrite)(nil),        // 84: ringmaster.BucketWrite
+	(*TimerChange)(nil),        // 85: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 86: ringmaster.LockedActor
+	(*EventRow)(nil),           // 87: ringmaster.EventRow
+	(*Rejection)(nil),          // 88: ringmaster.Rejection
+	(*Member)(nil),             // 89: ringmaster.Member
+	(*AppliedRow)(nil),         // 90: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 91: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 92: ringmaster.DamageReport
+	(*Backlog)(nil),            // 93: ringmaster.Backlog
+	(*ContendedActor)(nil),     // 94: ringmaster.ContendedActor
+	(*TransactionCounts)(nil),  // 95: ringmaster.TransactionCounts
+	(*Assignment)(nil),         // 96: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 97: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 98: ringmaster.StandingState
+	(*Table)(nil),              // 99: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 100: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 101: ringmaster.Purges
+	(*CrashRecords)(nil),       // 102: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	68,  // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	69,  // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
-	7,   // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	70,  // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
-	4,   // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
-	3,   // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
-	6,   // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	5,   // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
-	11,  // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	71,  // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	72,  // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	12,  // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	17,  // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	25,  // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	29,  // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	73,  // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	10,  // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	74,  // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	75,  // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	76,  // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	77,  // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
-	8,   // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
-	78,  // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
-	79,  // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
-	68,  // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
-	31,  // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
-	80,  // 26: ringmaster.ListActors.merge:type_name -> ringmaster.MergePartitions
-	11,  // 27: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	71,  // 28: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	14,  // 29: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	81,  // 30: ringmaster.ActorList.merged:type_name -> ringmaster.MergedPartitions
-	82,  // 31: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	16,  // 32: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	15,  // 33: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	81,  // 34: ringmaster.FoundActors.merged:type_name -> ringmaster.MergedPartitions
-	14,  // 35: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	18,  // 36: ringmaster.ReadActor.entries:type_name -> ringmaster.ReadEntries
-	83,  // 37: ringmaster.EntryPage.entries:type_name -> ringmaster.BucketWrite
-	84,  // 38: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	24,  // 39: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	22,  // 40: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	85,  // 41: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
-	21,  // 42: ringmaster.ActorState.related:type_name -> ringmaster.Related
-	19,  // 43: ringmaster.ActorState.entries:type_name -> ringmaster.EntryPage
-	23,  // 44: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	26,  // 45: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	28,  // 46: ringmaster.EventList.events:type_name -> ringmaster.Event
-	26,  // 47: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	26,  // 48: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	86,  // 49: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	68,  // 50: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	69,  // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	70,  // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	8,   // 2: ringmaster.Call.question:type_name -> ringmaster.Question
+	71,  // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	5,   // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
+	4,   // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
+	7,   // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
+	6,   // 7: ringmaster.CallerClaims.attachment:type_name -> ringmaster.Attachment
+	12,  // 8: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	72,  // 9: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	73,  // 10: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	13,  // 11: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	18,  // 12: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	26,  // 13: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	30,  // 14: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	74,  // 15: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	11,  // 16: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	75,  // 17: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	76,  // 18: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	77,  // 19: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	78,  // 20: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	9,   // 21: ringmaster.Question.hurry:type_name -> ringmaster.Hurry
+	79,  // 22: ringmaster.Question.enter_gate:type_name -> ringmaster.EnterGate
+	80,  // 23: ringmaster.Question.leave_gate:type_name -> ringmaster.LeaveGate
+	69,  // 24: ringmaster.Hurry.send:type_name -> ringmaster.RequestID
+	32,  // 25: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	81,  // 26: ringmaster.ListActors.merge:type_name -> ringmaster.MergePartitions
+	12,  // 27: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	72,  // 28: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	15,  // 29: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	82,  // 30: ringmaster.ActorList.merged:type_name -> ringmaster.MergedPartitions
+	83,  // 31: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	17,  // 32: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	16,  // 33: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	82,  // 34: ringmaster.FoundActors.merged:type_name -> ringmaster.MergedPartitions
+	15,  // 35: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	19,  // 36: ringmaster.ReadActor.entries:type_name -> ringmaster.ReadEntries
+	84,  // 37: ringmaster.EntryPage.entries:type_name -> ringmaster.BucketWrite
+	85,  // 38: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	25,  // 39: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	23,  // 40: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	86,  // 41: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	22,  // 42: ringmaster.ActorState.related:type_name -> ringmaster.Related
+	20,  // 43: ringmaster.ActorState.entries:type_name -> ringmaster.EntryPage
+	24,  // 44: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	27,  // 45: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	29,  // 46: ringmaster.EventList.events:type_name -> ringmaster.Event
+	27,  // 47: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	27,  // 48: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	87,  // 49: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	69,  // 50: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
 	0,   // 51: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	87,  // 52: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	88,  // 52: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
 	1,   // 53: ringmaster.Reply.code:type_name -> ringmaster.Code
-	87,  // 54: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,   // 55: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	31,  // 56: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	34,  // 57: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	88,  // 58: ringmaster.Route.members:type_name -> ringmaster.Member
-	37,  // 59: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	89,  // 60: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	90,  // 61: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	88,  // 62: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	40,  // 63: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	91,  // 64: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	56,  // 65: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	42,  // 66: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	41,  // 67: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	92,  // 68: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	93,  // 69: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
-	94,  // 70: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
-	54,  // 71: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	55,  // 72: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	95,  // 73: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	49,  // 74: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	51,  // 75: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	52,  // 76: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	53,  // 77: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	92,  // 78: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	51,  // 79: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	50,  // 80: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
-	91,  // 81: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	96,  // 82: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	96,  // 83: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	42,  // 84: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	97,  // 85: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	98,  // 86: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	58,  // 87: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
-	98,  // 88: ringmaster.TableChange.table:type_name -> ringmaster.Table
-	99,  // 89: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	99,  // 90: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	67,  // 91: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	100, // 92: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	101, // 93: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	94,  // [94:94] is the sub-list for method output_type
-	94,  // [94:94] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	88,  // 54: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,   // 55: ringmaster.Reply.bottleneck:type_name -> ringmaster.Bottleneck
+	3,   // 56: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	32,  // 57: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	35,  // 58: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	89,  // 59: ringmaster.Route.members:type_name -> ringmaster.Member
+	38,  // 60: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	90,  // 61: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	91,  // 62: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	89,  // 63: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	41,  // 64: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	92,  // 65: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	57,  // 66: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	43,  // 67: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	42,  // 68: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	93,  // 69: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	94,  // 70: ringmaster.ReplicaReport.contended:type_name -> ringmaster.ContendedActor
+	95,  // 71: ringmaster.ReplicaReport.transactions:type_name -> ringmaster.TransactionCounts
+	55,  // 72: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	56,  // 73: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	96,  // 74: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	50,  // 75: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	52,  // 76: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	53,  // 77: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	54,  // 78: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	93,  // 79: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	52,  // 80: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	51,  // 81: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	92,  // 82: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	97,  // 83: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	97,  // 84: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	43,  // 85: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	98,  // 86: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	99,  // 87: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	59,  // 88: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	99,  // 89: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	100, // 90: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	100, // 91: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	68,  // 92: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	101, // 93: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	102, // 94: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	95,  // [95:95] is the sub-list for method output_type
+	95,  // [95:95] is the sub-list for method input_type
+	95,  // [95:95] is the sub-list for extension type_name
+	95,  // [95:95] is the sub-list for extension extendee
+	0,   // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -7125,7 +7197,7 @@ func file_wire_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,

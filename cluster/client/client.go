@@ -42,6 +42,7 @@ type Client struct {
 	epoch time.Time
 
 	cluster
+	congestion congestion
 	// directory asks the partitions, and remembers their groups.
 	directory *directory.Reader
 	// lists is a semaphore; see listsMax.

@@ -110,6 +110,10 @@ func (c *Client) dispatch(op *operation) {
 		c.park(op, now)
 		return
 	}
+	if refusal := c.congestion.refusal(op, now); refusal != nil {
+		c.retryRefused(op, p, refusal)
+		return
+	}
 	// Set sent before checking finished: either expire sees sent, or this sees finished.
 	op.sent.Store(true)
 	if op.finished.Load() {
@@ -164,6 +168,7 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 	if op.finished.Load() {
 		return
 	}
+	c.congestion.noteReply(op, r, c.now)
 	switch r.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
 		if op.call.GetMaxLagMs() == 0 { // else a slave may have answered

@@ -139,6 +139,7 @@ func (c *Client) hasRemotePeer() bool {
 
 func (c *Client) sweep() {
 	now := c.now()
+	c.congestion.sweep(now)
 	for _, p := range *c.peers.Load() {
 		for _, op := range p.sweep(now) {
 			if op.deadline <= now {

@@ -94,7 +94,7 @@ func (l *Load) Pace(perSecond int, start func(done func(error))) {
 	interval := time.Second / time.Duration(perSecond)
 	go func() {
 		defer l.release()
-		for due := time.Now(); sched.Sleep(l.ctx, time.Until(due)) == nil && l.running(); due = due.Add(interval) {
+		for due := time.Now(); l.runsUntil(due); due = due.Add(interval) {
 			l.pending.Add(1)
 			start(func(err error) {
 				l.record(s, due, err)
@@ -150,6 +150,14 @@ func (l *Load) release() {
 }
 
 func (l *Load) running() bool { return !l.stopped.Load() && l.ctx.Err() == nil }
+
+// runsUntil waits for a time, and reports whether the load still runs.
+func (l *Load) runsUntil(due time.Time) bool {
+	if wait := time.Until(due); wait > 0 { // at high rates, a timer for each call would cost as much as the call
+		l.Wait(wait)
+	}
+	return l.running()
+}
 
 func (l *Load) record(s *shard, began time.Time, err error) {
 	if err != nil {

@@ -40,6 +40,9 @@ type Request struct {
 	ResultBytes int
 	// InProgress is set while the master counts it toward its window.
 	InProgress InProgress
+	// Admitted is set once the master counts it as a recent call, and AdmittedAt is the tick from which it does.
+	Admitted   bool
+	AdmittedAt uint64
 
 	answered atomic.Bool
 }

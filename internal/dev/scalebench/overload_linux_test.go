@@ -2,13 +2,18 @@ package scalebench
 
 import (
 	"context"
+	"errors"
 	"flag"
+	"fmt"
 	"math/rand/v2"
+	"os"
 	"runtime/debug"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -70,6 +75,7 @@ func (n *nodes) openAccounts(accounts load.Accounts) {
 // overload reports the medians of the ratios to the peak, and the unknown outcomes and late answers among all failures.
 func (n *nodes) overload(next func() *messages.Call) {
 	debug.SetGCPercent(400) // as in "ringmaster bench"
+	n.isolateCallers()
 	c := n.dial()
 	defer c.Close()
 	var failed, unknown int64
@@ -116,6 +122,41 @@ func (n *nodes) overload(next func() *messages.Call) {
 	n.b.ReportMetric(load.Median(twice), "twice-ratio")
 	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")
 	n.b.ReportMetric(100*float64(unknown)/float64(max(failed, 1)), "%unknown")
+}
+
+// isolateCallers gives the callers the first core, and the nodes all others. At twice the rate, the callers would otherwise take
+// processor time that the nodes had at the peak.
+func (n *nodes) isolateCallers() {
+	var all, own unix.CPUSet
+	n.check(unix.SchedGetaffinity(0, &all))
+	if all.Count() < 2 {
+		n.b.Skip("needs two cores")
+	}
+	others := all
+	for core := 0; others.Count() == all.Count(); core++ {
+		if all.IsSet(core) {
+			others.Clear(core)
+			own.Set(core)
+		}
+	}
+	for _, name := range n.Nodes() {
+		n.pin(n.PID(name), &others)
+	}
+	n.pin(os.Getpid(), &own)
+	n.b.Cleanup(func() { n.pin(os.Getpid(), &all) })
+}
+
+// pin confines the threads of a process to some cores. New threads inherit them.
+func (n *nodes) pin(pid int, cores *unix.CPUSet) {
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	n.check(err)
+	for _, thread := range threads {
+		id, err := strconv.Atoi(thread.Name())
+		n.check(err)
+		if err := unix.SchedSetaffinity(id, cores); !errors.Is(err, unix.ESRCH) { // the thread may have ended
+			n.check(err)
+		}
+	}
 }
 
 // callInTime makes a call. A success after its timeout counts as an unknown outcome, which is what a caller with a context would get.

@@ -1,6 +1,7 @@
 package scalebench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -136,8 +136,13 @@ type tallyLoad struct {
 // bounds has the least shares of the peak at twice its rate and with the crowd, and the largest share of unknown outcomes among failures.
 type bounds struct{ twice, crowd, unknown float64 }
 
-// looseBounds are for the loads that miss the targets, or meet them with too little room for the scheduler's randomness.
-var targets, looseBounds = bounds{0.9, 0.5, 0.01}, bounds{0.7, 0.4, 0.04}
+var targets = bounds{0.9, 0.5, 0.01}
+
+// looseBounds are for the loads that meet the targets with too little room for the scheduler's randomness, or narrowly miss them.
+var looseBounds = map[string]bounds{
+	"commands": {0.85, 0.5, 0.01}, "one receiver": {0.85, 0.5, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
+	"chains": {0.9, 0.5, 0.02}, "3 slow": {0.75, 0.5, 0.01},
+}
 
 // These nodes are some twenty times slower than real ones, so the crowd is twenty times as large for them. Without admission control,
 // most loads get no answer in time at all.
@@ -145,16 +150,18 @@ func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 	testkit.Slow(t)
 	const s = time.Second
 	loads := map[string]tallyLoad{
-		"votes":    {"Add", "k#", "candidate% district%", 60, 60, s, false},
-		"forwards": {"Forward", "k#", "shop", 1, 4, s, false},
-		"2 slow":   {"Pay", "k#", "stock shop", 1, 1, s, false},
+		"votes":        {"Add", "k#", "candidate% district%", 60, 60, s, false},
+		"forwards":     {"Forward", "k#", "shop", 1, 4, s, false},
+		"one receiver": {"Add", "k#", "shop", 1, 100, s, false},
+		"2 slow":       {"Pay", "k#", "stock shop", 1, 1, s, false},
 	}
 	if os.Getenv("LONG") != "" {
 		maps.Copy(loads, map[string]tallyLoad{
 			"commands":          {"Add", "k%", "", 10_000, 200, s, false},
 			"pairs":             {"Add", "k#", "r%", 10_000, 100, s, false},
+			"accounts":          {"Add", "k%", "k%", 100, 100, s, false},
+			"tagged accounts":   {"Add", "{t}k%", "{t}k%", 100, 30, s, false},
 			"one group":         {"Add", "{t}k#", "{t}a% {t}b%", 60, 30, s, false},
-			"one receiver":      {"Add", "k#", "shop", 1, 100, s, false},
 			"chains":            {"Chain", "k#", "order# candidate% district%", 10, 20, s, false},
 			"slow actor":        {"Slow", "k", "", 1, 4, s, false},
 			"3 slow":            {"Pay", "k#", threeReceivers, 1, 1, s, false},
@@ -166,10 +173,7 @@ func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 		})
 	}
 	for name, l := range loads {
-		want := looseBounds
-		if slices.Contains([]string{"votes", "forwards", "forwards via HTTP", "slow via HTTP"}, name) {
-			want = targets
-		}
+		want := cmp.Or(looseBounds[name], targets)
 		t.Run(name, func(t *testing.T) { testnodes.InVirtualTime(t, func(t *testing.T) { l.compare(t, want) }) })
 	}
 }
@@ -198,6 +202,9 @@ func (l tallyLoad) compare(t *testing.T, want bounds) {
 		number := strconv.FormatInt(calls.Add(1), 10)
 		key := l.fill(l.key, number)
 		request := l.fill(l.request, number)
+		if request == key {
+			request += "-savings" // an actor can't send to itself atomically
+		}
 		if l.overHTTP {
 			return l.post(t.Context(), web, "http://"+local.Addrs()[0]+"/v1/actors/tally/"+key+"/"+l.method, request)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/guard"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // congestion limits the clients' calls in progress, for when the processor, the disk or the network is the bottleneck. No actor has
@@ -36,6 +37,7 @@ type congestion struct {
 	// waiting is in the order of arrival. It has not been empty since the steady time waitingSince.
 	waiting      []waitingCall
 	waitingSince int64
+	saturation   saturation
 }
 
 // waitingCall is a call that has passed all checks, and has not reached its actor.
@@ -66,11 +68,19 @@ func (t *turn) passesWindow() bool {
 	return t.req.Call.GetCause() == nil && t.subjectTo(guard.Congestion) && !actors.ReservedKind(t.req.Call.GetKind())
 }
 
-func (c *congestion) hasRoom() bool { return c.inProgress < int(c.window) }
+func (c *congestion) hasRoom() bool { return c.inProgress < int(c.window) && !c.saturation.full(c.env) }
 
 // holds reports whether a new call now waits for room.
 func (c *congestion) holds(t *turn, b *actors.Behavior) bool {
-	if (len(c.waiting) == 0 && c.hasRoom()) || !t.passesWindow() {
+	if !t.passesWindow() {
+		// Other groups have locked actors for such a send. It never waits for room, but leaves less to this master's own calls.
+		if t.Atomic != nil && t.sender == nil {
+			c.saturation.admit(c.env, t.req)
+		}
+		return false
+	}
+	if len(c.waiting) == 0 && c.hasRoom() {
+		c.saturation.admit(c.env, t.req)
 		return false
 	}
 	now := c.env.Cfg.Steady()
@@ -95,6 +105,7 @@ func (m *Master) admitWaiting() {
 		c.admitted++
 		w := c.waiting[0]
 		c.waiting[0], c.waiting = waitingCall{}, c.waiting[1:]
+		c.saturation.admit(m.env, w.turn.req)
 		m.queueTurn(w.turn, w.behavior)
 	}
 }
@@ -109,9 +120,17 @@ func (rn *runner) countInProgress(t *turn) {
 		return
 	}
 	now := rn.env.Cfg.Steady()
-	timeout := max(time.Duration(t.req.Call.GetTimeoutMs())*time.Millisecond, time.Duration(t.deadline-now)) // the call may set none
+	timeout := max(t.timeout(), time.Duration(t.deadline-now)) // the call may set none
 	t.req.InProgress = call.InProgress{Since: now, Quick: max(timeout/quickShare, briefTime)}
 	rn.ledger.congestion.inProgress++
+}
+
+// end stops counting a call that leaves the master.
+func (c *congestion) end(req *call.Request) {
+	c.exclude(req)
+	if c.saturation.end(req) && len(c.waiting) > 0 {
+		c.env.Wake()
+	}
 }
 
 // exclude stops counting a call, without measuring it.
@@ -138,14 +157,22 @@ func (c *congestion) age(req *call.Request) time.Duration {
 }
 
 // inUse reports whether the window is about to limit calls. Otherwise it would grow without bound.
-func (c *congestion) inUse() bool { return len(c.waiting) > 0 || 2*c.inProgress > int(c.window) }
+func (c *congestion) inUse() bool {
+	return 2*c.inProgress > int(c.window) || (len(c.waiting) > 0 && !c.saturation.full(c.env))
+}
 
 // measure adapts the window to a call that has its result.
 func (c *congestion) measure(req *call.Request) {
+	if req.Admitted {
+		c.saturation.answered++
+	}
 	if req.InProgress.Since == 0 {
 		return
 	}
 	took := c.age(req)
+	if !req.Call.GetQuery() {
+		c.saturation.noteCommand(took)
+	}
 	current := req.InProgress.Since >= c.shrunkAt
 	if (current && c.window == windowMin) || took < c.unloaded.mean {
 		c.unloaded.add(took)
@@ -177,13 +204,14 @@ func (c *congestion) wayBack() time.Duration { return 2 * c.prepared.mean }
 // refuseWaiting refuses the calls that have waited too long for room. It is called at ticks.
 func (rn *runner) refuseWaiting() {
 	c := &rn.ledger.congestion
+	now := rn.env.Cfg.Steady()
+	c.saturation.ticked(now)
 	if len(c.waiting) == 0 {
 		if !c.inUse() { // the next burst may cost more than the last one, or less
 			c.window += (windowStart - c.window) / 16
 		}
 		return
 	}
-	now := rn.env.Cfg.Steady()
 	c.waiting = slices.DeleteFunc(c.waiting, func(w waitingCall) bool {
 		t := w.turn
 		timeout := t.deadline - w.since
@@ -191,7 +219,7 @@ func (rn *runner) refuseWaiting() {
 		if t.deadline == 0 || !overdue || !t.mayBeLate() {
 			return false
 		}
-		rn.refuseCall(t)
+		rn.refuseCall(t, messages.Bottleneck_BOTTLENECK_MASTER)
 		return true
 	})
 }

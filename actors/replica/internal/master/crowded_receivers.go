@@ -20,9 +20,9 @@ import (
 // then stop the transactions between all others.
 
 const (
-	// crowdedWait is the wait of a send that makes its receiver crowded. It is well below patienceMax, so that the gate narrows
+	// crowdedWait is the wait of a send that makes its receiver crowded. It is below patienceMax, so that the gate narrows
 	// before attempts are lost.
-	crowdedWait = 100 * time.Millisecond
+	crowdedWait = 200 * time.Millisecond
 	// lockedWaitMax limits the waits of a transaction's sends, whatever its deadline, until one of them has been late. The
 	// transaction then starts again at that receiver's gate, which bounds the number that wait with locks.
 	lockedWaitMax = 750 * time.Millisecond
@@ -48,7 +48,7 @@ func (cs *crowds) endWait(a *activation, t *turn, late bool) {
 		return
 	}
 	// On a congested loop, a send waits as long for an actor that has hardly any work. A gate would only add to the loop's.
-	forActor := t.waitsSince != 0 || a.worked >= crowdedWait/4 || len(a.queue) > 0
+	forActor := t.waitsSince != 0 || a.worked >= crowdedWait/8 || len(a.queue) > 0
 	if late || (forActor && cs.env.Cfg.Steady()-t.queuedAt > int64(crowdedWait)) {
 		t.queuedAt = 0
 		cs.report(t, protocol.ActorTag(a.ID.Kind, a.ID.Key))

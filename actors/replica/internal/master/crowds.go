@@ -112,7 +112,7 @@ func (cs *crowds) divert(a *activation) {
 			return false
 		}
 		if cs.tooSlowFor(t) {
-			cs.runner.refuseCall(t)
+			cs.runner.refuseCall(t, messages.Bottleneck_BOTTLENECK_UNSPECIFIED)
 		} else {
 			cs.sendToGate(a, t)
 		}
@@ -181,7 +181,10 @@ func (v *visit) Deliver() {
 		a.crowd.send = nil
 	}
 	if entered := (&messages.GateEntered{}); proto.Unmarshal(v.reply.GetPayload(), entered) == nil && entered.GetWaited() {
-		v.prolong()
+		// A receiver's gate makes each handler run twice. After a short stall, brief waits would keep it for as long as the load lasts.
+		if v.receiver == 0 || cs.env.Cfg.Steady()-turns[0].waitsSince > int64(crowdedWait/2) {
+			v.prolong()
+		}
 		cs.ledger.congestion.exclude(turns[0].req) // the wait says nothing about the window
 	}
 	// After any other error, the turn runs without its gate, which affects only speed.
@@ -189,9 +192,9 @@ func (v *visit) Deliver() {
 		if v.receiver != 0 {
 			v.prolong()
 		}
-		cs.runner.refuseCall(turns[0])
+		cs.runner.refuseCall(turns[0], messages.Bottleneck_BOTTLENECK_UNSPECIFIED)
 	} else if cs.tooSlowFor(turns[0]) { // on a congested loop, even the way through an open gate takes long
-		cs.runner.refuseCall(turns[0])
+		cs.runner.refuseCall(turns[0], messages.Bottleneck_BOTTLENECK_UNSPECIFIED)
 	} else if turns[0].Delivery != nil {
 		a.requeue(turns) // later sends may have arrived
 	} else {

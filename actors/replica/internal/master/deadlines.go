@@ -19,10 +19,10 @@ import (
 // A repeated attempt has no limit. 'ringmaster recover' may have lost the receiver's prepared turn although later actors have
 // committed, and only another run learns their decision.
 
-// meanTime is a moving average.
+// meanTime is a moving average, with the mean deviation from it.
 type meanTime struct {
-	mean    time.Duration
-	samples int
+	mean, deviation time.Duration
+	samples         int
 }
 
 const (
@@ -30,6 +30,8 @@ const (
 	meanSamples = 32
 	// lockTimeMax limits a sample of activation.lockTime, so that a failover does not make an actor look slow.
 	lockTimeMax = 250 * time.Millisecond
+	// reserveFactor multiplies the deviation of activation.lockTime. It is large, because a conflict repeats the whole transaction.
+	reserveFactor = 32
 	// shortQueue is the number of turns up to which a queue takes any command.
 	shortQueue = 4
 	// lateCode marks the ABORT_BUSY of an atomic send that has waited too long.
@@ -39,6 +41,7 @@ const (
 // add takes a sample. The mean starts with a sample of zero, because the first real one is often slow.
 func (m *meanTime) add(d time.Duration) {
 	m.samples = min(m.samples+1, meanSamples)
+	m.deviation += ((d - m.mean).Abs() - m.deviation) / time.Duration(m.samples+1)
 	m.mean += (d - m.mean) / time.Duration(m.samples+1)
 }
 
@@ -58,6 +61,7 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 		return false
 	}
 	left, limited := t.waitLeft(rn.env)
+	left -= a.lockReserve(t)
 	// The product is an upper bound, which spares most calls the loop below.
 	if !limited || len(a.queue) <= shortQueue || time.Duration(len(a.queue))*a.lockTime.mean <= left {
 		return false
@@ -68,9 +72,22 @@ func (rn *runner) refuseLate(a *activation, t *turn) bool {
 		}
 	}
 	if left < 0 {
-		rn.refuseCall(t)
+		rn.refuseCall(t, t.ownBottleneck())
 	}
 	return left < 0
+}
+
+// lockReserve is how much longer than usual the transaction of a queued command may take. Under lasting overload, each command starts
+// at its last moment. Without a reserve, every second one would lock its actor, and then have no time to wait for its receiver.
+func (a *activation) lockReserve(t *turn) time.Duration {
+	if t.Atomic != nil || t.began != 0 {
+		return 0
+	}
+	return min(reserveFactor*a.lockTime.deviation, t.timeout()/4)
+}
+
+func (t *turn) timeout() time.Duration {
+	return time.Duration(t.req.Call.GetTimeoutMs()) * time.Millisecond
 }
 
 // mayBeLate reports whether a deadline applies to a turn that has one.
@@ -87,7 +104,7 @@ func (rn *runner) limitWait(t *turn) {
 	tick := rn.env.Cfg.Limits.Tick
 	t.Limit = turns.WaitLimitOf(now, t.deadline, tick)
 	if t.deadline != 0 { // the commits take no less time for a call that has already waited for room
-		t.Limit.EndBy = min(t.Limit.EndBy, t.deadline-int64(t.req.Call.GetTimeoutMs())*int64(time.Millisecond)/4)
+		t.Limit.EndBy = min(t.Limit.EndBy, t.deadline-int64(t.timeout()/4))
 	}
 	if t.Atomic != nil {
 		t.queuedAt = now
@@ -124,7 +141,7 @@ func (rn *runner) limitNow(t *turn) turns.WaitLimit {
 func (rn *runner) isLate(a *activation, t *turn, now int64) bool {
 	var locked time.Duration
 	if a.likelyPrepares(t) {
-		locked = a.lockTime.mean
+		locked = a.lockTime.mean + a.lockReserve(t)
 	}
 	if rest := t.Atomic.GetRest(); len(rest) > 0 && now > t.Limit.Grace { // lockTime learns slowly, and only up to lockTimeMax
 		locked = max(locked, rn.handlersTime(rest))
@@ -167,7 +184,7 @@ func (rn *runner) refuseOverdue(a *activation) {
 		}
 		if t.Atomic == nil {
 			rn.env.Reached("a late call was refused")
-			rn.refuseCall(t)
+			rn.refuseCall(t, t.ownBottleneck())
 			return true
 		}
 		rn.env.Reached("a late atomic send was refused")
@@ -181,12 +198,22 @@ func (rn *runner) refuseOverdue(a *activation) {
 	})
 }
 
+// ownBottleneck is the cause of a refusal in an actor's queue. A turn that has run before may have lost its time at other actors.
+func (t *turn) ownBottleneck() messages.Bottleneck {
+	if t.began != 0 || t.Earlier != nil {
+		return messages.Bottleneck_BOTTLENECK_UNSPECIFIED
+	}
+	return messages.Bottleneck_BOTTLENECK_ACTOR
+}
+
 // refuseCall refuses a call that can't end in time.
-func (rn *runner) refuseCall(t *turn) {
+func (rn *runner) refuseCall(t *turn, cause messages.Bottleneck) {
 	id := t.actor()
 	rn.contention.endWait(id, t)
 	if a := rn.active.pool.Get(id); t.began != 0 || (a != nil && a.likelyPrepares(t)) {
 		rn.env.Transactions.Overloaded.Add(1)
 	}
-	rn.ledger.abandon(t, turns.LateReply(t.Name(), id, t.timeLeft(rn.env)))
+	reply := turns.LateReply(t.Name(), id, t.timeLeft(rn.env))
+	reply.Bottleneck = cause
+	rn.ledger.abandon(t, reply)
 }

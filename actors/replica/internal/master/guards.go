@@ -108,10 +108,14 @@ func (m *Master) refuseForQueue(id actors.ActorID, t *turn) *messages.Reply {
 		return nil
 	}
 	m.env.Reached("a partition had too many requests")
-	return &messages.Reply{
+	reply := &messages.Reply{
 		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
 		Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later", t.pt.Number, pending-1),
 	}
+	if 2*len(m.ledger.congestion.waiting) > pending { // otherwise they wait for a few slow actors
+		reply.Bottleneck = messages.Bottleneck_BOTTLENECK_MASTER
+	}
+	return reply
 }
 
 // sendsRetryMs is the pause that a client is asked for while its actor has too many undelivered sends.

@@ -99,7 +99,7 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
-	l.congestion.exclude(req)
+	l.congestion.end(req)
 	l.addLarge(-largeBytes(req))
 	if req.AskBytes > 0 {
 		l.setAskBytes(req, 0)

@@ -19,6 +19,9 @@ type Throttle struct {
 	periodBegan int64
 	// passBegan is when the current pass began, and longest the duration of this period's longest pass.
 	passBegan, longest int64
+	// busy is the duration of this period's passes, and load the recent share of the time that passes have taken.
+	busy int64
+	load float64
 	// full counts the quotas that ran out of slots in this period, and fullBefore the same count for the
 	// previous period.
 	full, fullBefore int
@@ -46,10 +49,24 @@ const (
 	// slotTicks is how long work keeps its slot at most. Work that takes longer waits for something other
 	// than the loop, and must not delay the rest.
 	slotTicks = 5
+	// loadTime is about how long Load takes to follow the passes.
+	loadTime = 4 * throttlePeriod
 )
 
 // Window is how much background work the node may have in progress now.
 func (t *Throttle) Window() int { return t.window }
+
+// Load is the recent share of the time that passes have taken.
+func (t *Throttle) Load() float64 { return t.load }
+
+// Backlogged reports whether background work has recently had to wait for the window.
+func (t *Throttle) Backlogged() bool { return t.fullBefore > 0 }
+
+// Approach moves an average toward a sample that covers some of the time that it follows.
+func Approach(average, sample float64, covered, follows time.Duration) float64 {
+	// The conversion keeps arm64 from fusing the operations, which would give a seed another run there.
+	return average + float64((sample-average)*min(float64(covered)/float64(follows), 1))
+}
 
 // PassBegan is called before each pass of the loop, with the steady clock's time.
 func (t *Throttle) PassBegan(now int64) { t.passBegan = now }
@@ -74,10 +91,14 @@ func (t *Throttle) PassEnded(now int64) {
 	t.sleepers = nil
 	if t.passBegan != 0 {
 		t.longest = max(t.longest, now-t.passBegan)
+		t.busy += now - t.passBegan
 	}
-	if now-t.periodBegan < throttlePeriod {
+	elapsed := now - t.periodBegan
+	if elapsed < throttlePeriod {
 		return
 	}
+	t.load = Approach(t.load, float64(t.busy)/float64(elapsed), time.Duration(elapsed), time.Duration(loadTime))
+	t.busy = 0
 	t.window = min(max(t.nextWindow(), windowMin), windowMax)
 	t.period, t.periodBegan, t.longest = t.period+1, now, 0
 	t.full, t.fullBefore = 0, t.full
@@ -113,11 +134,8 @@ func (t *Throttle) nextWindow() int {
 // A Quota need not wake its master. Slots become free only when work ends and at ticks, and the master looks for work
 // after both.
 type Quota struct {
-	env *Env
-	// taken counts the slots in use by the tick of their Take, up to tick. used is their sum.
-	taken [slotTicks]int
-	tick  uint64
-	used  int
+	env  *Env
+	used RecentWork
 	// fullUntil is the period after the newest period in which the quota ran out.
 	fullUntil uint64
 }
@@ -129,51 +147,33 @@ type Slot struct {
 }
 
 // NewQuota returns a Quota for work of this replica.
-func (e *Env) NewQuota() *Quota { return &Quota{env: e, tick: e.Tick} }
+func (e *Env) NewQuota() *Quota { return &Quota{env: e} }
 
 // Take reports whether one piece of work may start now.
 func (q *Quota) Take() (Slot, bool) { return q.TakeMany(1) }
 
 // TakeMany is Take for work that costs as much as count turns. One free slot is enough to start it.
 func (q *Quota) TakeMany(count int) (Slot, bool) {
-	q.expire()
 	t := &q.env.Throttle
-	if q.used >= t.share() && !q.env.Planted("backlog-unthrottled") {
+	if q.used.Count(q.env.Tick) >= t.share() && !q.env.Planted("backlog-unthrottled") {
 		if q.fullUntil <= t.period {
 			q.fullUntil = t.period + 1
 			t.full++
 		}
 		return Slot{}, false
 	}
-	q.taken[q.tick%slotTicks] += count
-	q.used += count
+	q.used.Add(q.env.Tick, count)
 	t.passTaken += count
-	return Slot{q.tick, count}, true
+	return Slot{q.env.Tick, count}, true
 }
 
 // TakeFew is Take for work that yields to another backlog: it gets only the smallest quota.
 func (q *Quota) TakeFew() (Slot, bool) {
-	q.expire()
-	if q.used >= quotaMin {
+	if q.used.Count(q.env.Tick) >= quotaMin {
 		return Slot{}, false
 	}
 	return q.Take()
 }
 
 // Release frees the slot of work that has ended, unless it has expired. Call it at most once for a slot.
-func (q *Quota) Release(s Slot) {
-	if q.tick-s.tick < slotTicks {
-		q.taken[s.tick%slotTicks] -= s.count
-		q.used -= s.count
-	}
-}
-
-// expire frees the slots that were taken slotTicks ago.
-func (q *Quota) expire() {
-	for q.tick < q.env.Tick && q.used > 0 {
-		q.tick++
-		q.used -= q.taken[q.tick%slotTicks]
-		q.taken[q.tick%slotTicks] = 0
-	}
-	q.tick = q.env.Tick
-}
+func (q *Quota) Release(s Slot) { q.used.Remove(s.tick, s.count) }

@@ -1,0 +1,108 @@
+package client
+
+import (
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
+	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// keyBeside returns another key, in the partition of "hot" or in a different one.
+func keyBeside(samePartition bool) string {
+	hot := ring.Partition("counter", "hot", fakePartitions)
+	for i := 0; ; i++ {
+		if key := strconv.Itoa(i); (ring.Partition("counter", key, fakePartitions) == hot) == samePartition {
+			return key
+		}
+	}
+}
+
+// The node refuses all calls to one actor. The client spares it those that the refusals name, and no others.
+func TestClientRefusesTheExcess(t *testing.T) {
+	const calls = 200
+	for cause, want := range map[messages.Bottleneck]struct{ spared, neighborServed bool }{
+		messages.Bottleneck_BOTTLENECK_UNSPECIFIED: {false, true},
+		messages.Bottleneck_BOTTLENECK_ACTOR:       {true, true},
+		messages.Bottleneck_BOTTLENECK_MASTER:      {true, false},
+	} {
+		t.Run(cause.String(), func(t *testing.T) {
+			testnodes.InVirtualTime(t, func(t *testing.T) {
+				w := newFakeCluster(t, 1)
+				c := w.dial()
+				var refused atomic.Int64
+				w.nodes[0].on(func(call *messages.Call) *messages.Reply {
+					if call.GetKey() != "hot" {
+						return nil
+					}
+					refused.Add(1)
+					return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: cause}
+				})
+				served := offer(t, c, calls, "hot", keyBeside(true), keyBeside(false))
+				if spared := refused.Load() < calls/4; spared != want.spared {
+					t.Errorf("the node refused %d of %d calls", refused.Load(), calls)
+				}
+				if (served[1] == calls) != want.neighborServed || served[2] != calls {
+					t.Errorf("of %d calls, %d succeeded in the same partition, and %d in another", calls, served[1], served[2])
+				}
+				_ = sched.Sleep(t.Context(), budgetKept+time.Second) // in virtual time
+				w.nodes[0].on(func(*messages.Call) *messages.Reply { return nil })
+				if served := offer(t, c, calls, "hot"); served[0] != calls || c.congestion.active.Load() {
+					t.Errorf("after the overload, %d of %d calls succeeded", served[0], calls)
+				}
+			})
+		})
+	}
+}
+
+// offer calls each key every 5 ms, and counts the successes. Any failure must be certain.
+func offer(t *testing.T, c *Client, calls int, keys ...string) []int {
+	served := make([]int, len(keys))
+	var mu sync.Mutex
+	var callers sync.WaitGroup
+	for range calls {
+		for i, key := range keys {
+			callers.Go(func() {
+				_, err := addOne(within(t, time.Second), c, key)
+				mu.Lock()
+				defer mu.Unlock()
+				if err == nil {
+					served[i]++
+				} else if actors.CodeOf(err) != actors.CodeUnavailable {
+					t.Errorf("%s: got %v, want a call that did not run", key, err)
+				}
+			})
+		}
+		_ = sched.Sleep(t.Context(), 5*time.Millisecond) // in virtual time
+	}
+	callers.Wait()
+	return served
+}
+
+func TestOneRefusalDelaysNoCall(t *testing.T) {
+	testnodes.InVirtualTime(t, func(t *testing.T) {
+		w := newFakeCluster(t, 1)
+		c := w.dial()
+		var refused atomic.Bool
+		w.nodes[0].on(func(*messages.Call) *messages.Reply {
+			if refused.Swap(true) {
+				return nil
+			}
+			return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: messages.Bottleneck_BOTTLENECK_ACTOR}
+		})
+		if _, err := addOne(within(t, 100*time.Millisecond), c, "hot"); err == nil {
+			t.Fatal("the first call was not refused")
+		}
+		for range 100 {
+			if _, err := addOne(within(t, 100*time.Millisecond), c, "hot"); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
