@@ -174,6 +174,7 @@ func (n *fakeNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 			copied := &messages.Reply{
 				Id: c.GetId(), Code: r.GetCode(), Message: r.GetMessage(), MasterNode: r.GetMasterNode(),
 				RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(), Payload: r.GetPayload(), Index: r.GetIndex(),
+				Bottleneck: r.GetBottleneck(),
 			}
 			done(copied)
 			return

@@ -249,9 +249,9 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDOverloaded, "overloaded",
-		"The queue of the node or partition is full, the actor has too many undelivered messages, " +
-			"a transaction waits for an unavailable or stalled actor, or an end user has exceeded --user-rate or --user-streams. " +
-			"The call did not run.",
+		"More work is waiting than can end before the call's deadline, the queue of the node or partition is full, " +
+			"the actor has too many undelivered messages, a transaction waits for an unavailable or stalled actor, " +
+			"or an end user has exceeded --user-rate or --user-streams. The call did not run.",
 		[]string{
 			"wait for the milliseconds in the error's field retry_after_ms, then retry",
 			"an actor handles one command at a time: if one key gets most of the calls, spread its work over several actors",

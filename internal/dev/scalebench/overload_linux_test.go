@@ -28,7 +28,7 @@ import (
 var callTimeout = flag.Duration("call-timeout", time.Second, "timeout of each call in BenchmarkOverload")
 
 // peakCallers are the numbers of callers with which BenchmarkOverload looks for the peak.
-var peakCallers = []int{64, 256, 1024}
+var peakCallers = []int{64, 256, 1024, crowdCallers}
 
 // BenchmarkOverload compares the calls that are answered in time under overload with the peak, which is the best rate of any number
 // of callers. One overload has 4,000 callers. The other starts calls at twice the peak rate, however many are open.
@@ -106,18 +106,23 @@ func (n *nodes) overload(next func() *messages.Call) {
 		unknown += others.Load()
 		return perSecond
 	}
+	// Each run measures the peak again. The best of several samples would be too high on a machine whose speed drifts.
+	var best int
+	var bestRate float64
+	for _, callers := range peakCallers {
+		if rate := measure(0, callers); rate > bestRate {
+			best, bestRate = callers, rate
+		}
+	}
 	var peaks, twice, crowd []float64
 	for range *runs {
-		var peak float64
-		for _, callers := range peakCallers {
-			peak = max(peak, measure(0, callers))
-		}
 		withCrowd := measure(0, crowdCallers)
-		peak = max(peak, withCrowd)
+		peak := measure(0, best)
 		peaks = append(peaks, peak)
 		crowd = append(crowd, withCrowd/peak)
 		twice = append(twice, measure(max(int(2*peak), 1), 0)/peak)
 	}
+	n.b.Logf("%d callers reach the peak; ratios at twice the rate %.2f, with the crowd %.2f", best, twice, crowd)
 	n.b.ReportMetric(load.Median(peaks), "peak/s")
 	n.b.ReportMetric(load.Median(twice), "twice-ratio")
 	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")

@@ -20,7 +20,7 @@ import (
 //
 // A call is in progress from when its actor takes it until its answer. It stops counting if it waits long for a particular actor,
 // so that a slow actor or a stalled partition limits no others. Each of those calls has run a handler, so the moment for which
-// they do count keeps a flood of them from taking the whole loop.
+// they do count keeps a flood of them from taking the whole loop. saturation.go has a second limit, which counts them longer.
 type congestion struct {
 	env        *shared.Env
 	inProgress int
@@ -34,9 +34,11 @@ type congestion struct {
 	prepared meanTime
 	// unloaded is about the time in progress that no smaller window would shorten, as with distant replicas.
 	unloaded meanTime
-	// waiting is in the order of arrival. It has not been empty since the steady time waitingSince.
+	// waiting is in the order of arrival. It has not been empty since the steady time waitingSince. excess is set if it has refused a
+	// call since then.
 	waiting      []waitingCall
 	waitingSince int64
+	excess       bool
 	saturation   saturation
 }
 
@@ -56,9 +58,9 @@ const (
 	commitsCounted = 8
 	// passesPerWindow spreads the window over several passes. In one, the loop would be idle while all calls wait for their commit.
 	passesPerWindow = 4
-	// A burst may wait for 1/burstShare of a call's timeout. If the queue lasts longer, the call waits for 1/lastingShare of it: the
-	// queue will not drain, and each call that passes it would otherwise have little time left.
-	burstShare, lastingShare = 2, 5
+	// A burst may wait for 1/burstShare of a call's timeout, and a queue that lasts longer for 1/standingShare. A queue that exceeds
+	// that too will not drain, and each call that passes it would have little time left. So calls then wait for 1/excessShare.
+	burstShare, standingShare, excessShare = 2, 3, 5
 	// slowHandler is the mean duration from which the calls of a method don't count. They wait for workers, not for the loop.
 	slowHandler = 5 * time.Millisecond
 )
@@ -85,7 +87,7 @@ func (c *congestion) holds(t *turn, b *actors.Behavior) bool {
 	}
 	now := c.env.Cfg.Steady()
 	if len(c.waiting) == 0 {
-		c.waitingSince = now
+		c.waitingSince, c.excess = now, false
 	}
 	c.waiting = append(c.waiting, waitingCall{t, b, now})
 	return true
@@ -215,10 +217,15 @@ func (rn *runner) refuseWaiting() {
 	c.waiting = slices.DeleteFunc(c.waiting, func(w waitingCall) bool {
 		t := w.turn
 		timeout := t.deadline - w.since
-		overdue := now-c.waitingSince >= timeout/burstShare && now-w.since >= timeout/lastingShare
+		limit := timeout / standingShare
+		if c.excess {
+			limit = timeout / excessShare
+		}
+		overdue := now-c.waitingSince >= timeout/burstShare && now-w.since >= limit
 		if t.deadline == 0 || !overdue || !t.mayBeLate() {
 			return false
 		}
+		c.excess = true
 		rn.refuseCall(t, messages.Bottleneck_BOTTLENECK_MASTER)
 		return true
 	})
