@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -56,6 +58,34 @@ func remitFrozen(u *use) error {
 	accounts[u.random.IntN(len(accounts))] += app.Frozen + "frozen"
 	_, err := u.call(app.Remit, accounts[0], u.job(accounts[1:]...))
 	return rejectedWith("frozen", err)
+}
+
+// abandonTransactions lets a crowd pay two busy accounts, with less time than that takes. Each caller that is told that its
+// payment did not run pays again, so a wrong refusal shows as an entry that was booked twice.
+func (l *life) abandonTransactions() {
+	const callers, timeout = 1000, 400 * time.Millisecond
+	var refused, unknown atomic.Int64
+	l.inParallel("abandoned transaction", callers, func(u *use, _ int) error {
+		u.amount = 1
+		accounts := []string{u.key(), cohort(l.step) + "shop", cohort(l.step) + "tax"}
+		u.expectPayment("", accounts)
+		ctx, cancel := context.WithTimeout(u.ctx, timeout)
+		defer cancel()
+		_, err := app.Pay.Call(ctx, u.workload.client, accounts[0], u.job(accounts[1:]...))
+		if actors.CodeOf(err) == actors.CodeOutcomeUnknown {
+			unknown.Add(1)
+			return nil
+		}
+		if transient(err) {
+			refused.Add(1)
+			_, err = u.call(app.Pay, accounts[0], u.job(accounts[1:]...))
+		}
+		if err == nil {
+			u.acknowledge()
+		}
+		return err
+	})
+	l.note("of %d payments, %d were refused, and %d have an unknown outcome", callers, refused.Load(), unknown.Load())
 }
 
 // A forward is a call whose reply comes from another actor.

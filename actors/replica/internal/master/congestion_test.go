@@ -50,15 +50,29 @@ func TestExcessWaitsForRoomAndIsRefusedThere(t *testing.T) {
 	wantStatuses(t, "waits", excess)
 	f.ticks(1)
 	wantStatuses(t, "OVERLOADED waits", excess, patient)
+	wantExactly(t, "bottleneck", excess.GetBottleneck(), messages.Bottleneck_BOTTLENECK_MASTER)
 
 	// The queue has not drained, so a further call waits less.
 	next := f.offer(1, time.Second)[0]
-	f.wait(time.Second / lastingShare)
+	f.wait(time.Second / excessShare)
 	wantStatuses(t, "OVERLOADED", next)
 	f.log.holdEntries = false
 	f.passes()
 	wantStatuses(t, "1 1 1", admitted[0], patient, send)
 	wantExactly(t, "calls in progress", f.ledger.congestion.inProgress, 0)
+}
+
+// Callers that each wait for their reply keep a queue standing, and all of them are served in time.
+func TestStandingQueueRefusesOnlyOnceItIsTooLong(t *testing.T) {
+	f := newLocalFixture(t)
+	f.log.holdEntries = true
+	f.offer(windowStart+1, time.Minute)
+	f.wait(time.Second)
+	queued := f.offer(1, time.Second)[0]
+	f.wait(300 * time.Millisecond)
+	wantStatuses(t, "waits", queued)
+	f.ticks(1)
+	wantStatuses(t, "OVERLOADED", queued)
 }
 
 func TestCallsThatWaitForRoomKeepTheirOrderAndRunOnce(t *testing.T) {

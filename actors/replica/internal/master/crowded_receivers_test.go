@@ -46,6 +46,7 @@ func TestExcessWaitsForACrowdedReceiverWithoutLocksOrEntries(t *testing.T) {
 			patient := g.startWithin(time.Minute, "a3: "+steps)
 			g.wait(300 * time.Millisecond)
 			wantExactly(t, "excess", excess.result(), "OVERLOADED")
+			wantExactly(t, "bottleneck", excess.GetBottleneck(), messages.Bottleneck_BOTTLENECK_UNSPECIFIED)
 			wantExactly(t, "locked actors", g.lockedActors(), c.locks)
 			wantExactly(t, "entries", len(g.log), entries)
 			wantExactly(t, "value of a waiting actor", g.call(getOf("a3")).value(), 0)

@@ -78,6 +78,20 @@ func TestQueueRefusesTransactionsThatWouldBeLate(t *testing.T) {
 	}
 }
 
+// The transactions take 50 ms on average, so a call with a second has time for 15 of them. Conflicts take up to a quarter of it.
+func TestQueueKeepsTimeForConflicts(t *testing.T) {
+	for deviation, want := range map[time.Duration]string{0: "waits", time.Millisecond: "waits", 20 * time.Millisecond: "OVERLOADED"} {
+		f := newLevel5Fixture(t)
+		for range 1 + 12 {
+			f.call(moveOf("a", "b", 0))
+		}
+		f.activeCounter("a").lockTime = meanTime{mean: 50 * time.Millisecond, deviation: deviation}
+		p := f.call(withTimeout(moveOf("a", "b", 0), time.Second))
+		wantStatuses(t, want, p)
+		wantExactly(t, "names its actor", p.GetBottleneck() == messages.Bottleneck_BOTTLENECK_ACTOR, p.Reply != nil)
+	}
+}
+
 func TestQueuedTransactionIsRefusedOnceItWouldBeLate(t *testing.T) {
 	f := newLevel5Fixture(t)
 	f.call(moveOf("a", "b", 0))
