@@ -123,6 +123,7 @@ func tallies() *actors.Behavior {
 }
 
 // tallyLoad describes calls. In the key and the request, # is the number of the call, and each % a random number below hot.
+// A | separates requests of which each call takes one.
 type tallyLoad struct {
 	method, key, request string
 	hot                  int
@@ -138,10 +139,12 @@ type bounds struct{ twice, crowd, unknown float64 }
 
 var targets = bounds{0.9, 0.5, 0.01}
 
-// looseBounds are for the loads that meet the targets with too little room for the scheduler's randomness, or narrowly miss them.
+// looseBounds are for the loads that meet the targets with too little room for the scheduler's randomness, or miss them.
 var looseBounds = map[string]bounds{
 	"commands": {0.85, 0.5, 0.01}, "one receiver": {0.85, 0.45, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
 	"chains": {0.9, 0.5, 0.02}, "3 slow": {0.75, 0.5, 0.01},
+	// Each master admits at least one transaction, and two in opposite orders waste a slow handler.
+	"2 slow, any order": {0.6, 0.2, 0.01},
 }
 
 // These nodes are some twenty times slower than real ones, so the crowd is twenty times as large for them. Without admission control,
@@ -164,6 +167,7 @@ func TestMoreLoadMeansNoLessUsefulWork(t *testing.T) {
 			"one receiver":      {"Add", "k#", "shop", 1, 100, s, false},
 			"chains":            {"Chain", "k#", "order# candidate% district%", 10, 20, s, false},
 			"slow actor":        {"Slow", "k", "", 1, 4, s, false},
+			"2 slow, any order": {"Pay", "k#", "stock shop|shop stock", 1, 1, s, false},
 			"3 slow":            {"Pay", "k#", threeReceivers, 1, 1, s, false},
 			"slow query":        {"Read", "k", "", 1, 4, s, false},
 			"asks":              {"Ask", "k#", "shop", 1, 4, s, false},
@@ -201,7 +205,8 @@ func (l tallyLoad) compare(t *testing.T, want bounds) {
 	call := func() error {
 		number := strconv.FormatInt(calls.Add(1), 10)
 		key := l.fill(l.key, number)
-		request := l.fill(l.request, number)
+		requests := strings.Split(l.request, "|")
+		request := l.fill(requests[rand.IntN(len(requests))], number)
 		if request == key {
 			request += "-savings" // an actor can't send to itself atomically
 		}
