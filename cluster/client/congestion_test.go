@@ -14,6 +14,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+func refusalFor(cause messages.Bottleneck) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: cause}
+}
+
 // keyBeside returns another key, in the partition of "hot" or in a different one.
 func keyBeside(samePartition bool) string {
 	hot := ring.Partition("counter", "hot", fakePartitions)
@@ -42,7 +46,7 @@ func TestClientRefusesTheExcess(t *testing.T) {
 						return nil
 					}
 					refused.Add(1)
-					return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: cause}
+					return refusalFor(cause)
 				})
 				served := offer(t, c, calls, "hot", keyBeside(true), keyBeside(false))
 				if spared := refused.Load() < calls/4; spared != want.spared {
@@ -94,7 +98,7 @@ func TestOneRefusalDelaysNoCall(t *testing.T) {
 			if refused.Swap(true) {
 				return nil
 			}
-			return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: messages.Bottleneck_BOTTLENECK_ACTOR}
+			return refusalFor(messages.Bottleneck_BOTTLENECK_ACTOR)
 		})
 		if _, err := addOne(within(t, 100*time.Millisecond), c, "hot"); err == nil {
 			t.Fatal("the first call was not refused")

@@ -2,18 +2,18 @@ package scalebench
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -132,36 +132,18 @@ func (n *nodes) overload(next func() *messages.Call) {
 // isolateCallers gives the callers the first core, and the nodes all others. At twice the rate, the callers would otherwise take
 // processor time that the nodes had at the peak.
 func (n *nodes) isolateCallers() {
-	var all, own unix.CPUSet
-	n.check(unix.SchedGetaffinity(0, &all))
-	if all.Count() < 2 {
+	last := runtime.NumCPU() - 1
+	if last == 0 {
 		n.b.Skip("needs two cores")
 	}
-	others := all
-	for core := 0; others.Count() == all.Count(); core++ {
-		if all.IsSet(core) {
-			others.Clear(core)
-			own.Set(core)
-		}
+	pin := func(pid, from, to int) {
+		n.check(exec.Command("taskset", "--all-tasks", "--cpu-list", "--pid", fmt.Sprint(from, "-", to), strconv.Itoa(pid)).Run())
 	}
 	for _, name := range n.Nodes() {
-		n.pin(n.PID(name), &others)
+		pin(n.PID(name), 1, last)
 	}
-	n.pin(os.Getpid(), &own)
-	n.b.Cleanup(func() { n.pin(os.Getpid(), &all) })
-}
-
-// pin confines the threads of a process to some cores. New threads inherit them.
-func (n *nodes) pin(pid int, cores *unix.CPUSet) {
-	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
-	n.check(err)
-	for _, thread := range threads {
-		id, err := strconv.Atoi(thread.Name())
-		n.check(err)
-		if err := unix.SchedSetaffinity(id, cores); !errors.Is(err, unix.ESRCH) { // the thread may have ended
-			n.check(err)
-		}
-	}
+	pin(os.Getpid(), 0, 0)
+	n.b.Cleanup(func() { pin(os.Getpid(), 0, last) })
 }
 
 // callInTime makes a call. A success after its timeout counts as an unknown outcome, which is what a caller with a context would get.
