@@ -40,7 +40,6 @@ var actions = []action{
 	{name: "set all disks back", run: (*life).setAllDisksBack},
 	{name: "stall a log", run: (*life).stallLog},
 	{name: "overload", run: (*life).overload},
-	{name: "abandon transactions", run: (*life).abandonTransactions},
 
 	// Members.
 	{name: "grow", run: (*life).grow, commands: []string{"node", "certs node"}},

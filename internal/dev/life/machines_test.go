@@ -297,7 +297,7 @@ func (l *life) stallLog() {
 	l.restart(node)
 }
 
-// overload sends a crowd to one account, with the features that end in one call.
+// overload sends a crowd to one account, with the features that end in one call. An impatient crowd follows.
 func (l *life) overload() {
 	const callers = 256
 	// A feature has fewer operations if it stores more.
@@ -338,4 +338,5 @@ func (l *life) overload() {
 	if ctx.Err() != nil {
 		l.must(fmt.Errorf("alive: no operation of the crowd has ended for %v", *patience))
 	}
+	l.abandonTransactions()
 }

@@ -85,7 +85,7 @@ func (l *life) abandonTransactions() {
 		}
 		return err
 	})
-	l.note("of %d payments, %d were refused, and %d have an unknown outcome", callers, refused.Load(), unknown.Load())
+	l.t.Logf("of %d payments, %d were refused, and %d have an unknown outcome", callers, refused.Load(), unknown.Load())
 }
 
 // A forward is a call whose reply comes from another actor.
