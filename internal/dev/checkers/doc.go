@@ -2,5 +2,5 @@
 // the report, and work that still fails at the end fails the run.
 //
 // With SLOW=1, one program with the examples and all features gets a short run of each. With LONG=1, each example's own
-// program runs with default flags, which takes about an hour.
+// program runs with default flags, which takes about half an hour on two cores.
 package checkers
