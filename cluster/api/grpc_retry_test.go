@@ -2,6 +2,8 @@ package api_test
 
 import (
 	"context"
+	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -106,13 +108,15 @@ func checkRetries(t *testing.T, g *guardedNode, c *retryingClient) {
 	if attempts, err := c.first(ctx, invokeRPCPath, add); err != nil || attempts != 2 {
 		t.Errorf("overloaded once: %v after %d attempts", err, attempts)
 	}
-	if attempts, err := c.first(t.Context(), invokeRPCPath, add); status.Code(err) != codes.Unauthenticated || attempts != 3 {
+	// The guard needs only the headers. If its last refusal overtakes the message, grpc-go reports the failed write instead.
+	attempts, err := c.first(t.Context(), invokeRPCPath, add)
+	if refused := status.Code(err) == codes.Unauthenticated || errors.Is(err, io.EOF); !refused || attempts != 3 {
 		t.Errorf("refused by the guard: %v after %d attempts", err, attempts)
 	}
 
 	g.alwaysReply(&messages.Reply{Code: actors.CodeOutcomeUnknown, Message: "it may have run"})
 	var trailer metadata.MD
-	attempts, err := c.first(ctx, invokeRPCPath, add, grpc.Trailer(&trailer))
+	attempts, err = c.first(ctx, invokeRPCPath, add, grpc.Trailer(&trailer))
 	if status.Code(err) != codes.DeadlineExceeded || attempts != 1 || !slices.Equal(trailer["actor-code"], []string{"outcome_unknown"}) {
 		t.Errorf("unknown outcome: %v after %d attempts, with %v", err, attempts, trailer)
 	}
