@@ -294,7 +294,11 @@ func (l tallyLoad) measure(t *testing.T, want bounds, call func() error, rate, c
 	perSecond := running.Measure(span).PerSecond()
 	succeeded := running.Stop(t.Context())
 	t.Logf("rate %d, %d callers: %.1f/s; %d succeeded, %d failed, %d unknown", rate, callers, perSecond, succeeded, failed, unknown)
-	if float64(unknown) > want.unknown*float64(max(failed, 100)) { // at the peak, there may be a single failure
+	allowed := want.unknown * float64(failed)
+	if callers == l.callers { // at the peak, there may be a single failure
+		allowed = max(allowed, 1)
+	}
+	if float64(unknown) > allowed {
 		t.Errorf("%d of %d failures are no refusals, such as: %v", unknown, failed, example)
 	}
 	return perSecond
