@@ -30,6 +30,8 @@ type Workers struct {
 	// idle reports whether a processor has nothing to run.
 	idle    func() bool
 	yielder sched.Yielder
+	// yield is yielder.Yield, except in tests.
+	yield func()
 
 	mu    sync.Mutex
 	kinds map[string]*workerKind
@@ -68,6 +70,9 @@ const (
 	// busyCheckTime replaces slotTime between checks while all processors are busy. Each check then
 	// interrupts a handler, and is unlikely to find a free processor.
 	busyCheckTime = 4 * slotTime
+	// yieldAfter is how long a worker runs jobs before the node's loop and connections go first. A busy loop keeps the processor
+	// for 10 ms, so a worker that yielded after each short job would run only a hundred in a second.
+	yieldAfter = time.Millisecond
 	// recentJobs is about how many jobs the reported wait is averaged over: enough to smooth out
 	// single slow handlers. It affects only the status.
 	recentJobs = 64
@@ -77,10 +82,12 @@ const (
 // Some of them are left to other kinds if the handlers of a few kinds all block. With off, it wants no handlers,
 // so that all run on the loop.
 func NewWorkers(most int, off bool) *Workers {
-	return &Workers{
+	p := &Workers{
 		off: off, slots: runtime.GOMAXPROCS(0), runningMax: most, queueMax: workersQueued,
 		idle: processorIdle, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
 	}
+	p.yield = p.yielder.Yield
+	return p
 }
 
 // Wants implements turns.Workers. Under the race detector all turns run on workers, so that
@@ -158,10 +165,13 @@ func (p *Workers) takeLocked(withoutSlot bool) (*workerKind, *turns.Job) {
 
 // run runs a job, then further ones: a new goroutine would have to grow its stack again.
 func (p *Workers) run(k *workerKind, j *turns.Job) {
-	for j != nil {
+	for since := time.Now(); j != nil; {
 		j.Run()
 		j.Done()
-		p.yielder.Yield() // the node's loop and connections go first
+		if time.Since(since) >= yieldAfter {
+			p.yield()
+			since = time.Now()
+		}
 		p.mu.Lock()
 		p.running--
 		k.running--

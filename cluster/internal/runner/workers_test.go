@@ -7,9 +7,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // workersPatience limits how long a test waits for an event.
@@ -48,6 +50,25 @@ func TestWaitingHandlersRunTogether(t *testing.T) {
 	}
 	for _, d := range done {
 		awaitWorker(t, "a waiting handler", d)
+	}
+}
+
+// Each yield may cost a worker a busy loop's whole time slice, so short jobs share one.
+func TestWorkerYieldsAfterAnAmountOfWork(t *testing.T) {
+	const jobs = 40
+	for took, want := range map[time.Duration]int64{yieldAfter / 10: jobs / 10, yieldAfter: jobs} {
+		synctest.Test(t, func(t *testing.T) {
+			var yields atomic.Int64
+			w := NewWorkers(1024, false)
+			w.slots, w.idle, w.yield = 1, func() bool { return false }, func() { yields.Add(1) }
+			for range jobs {
+				w.start(t, "a", func() { _ = sched.Sleep(t.Context(), took) }) // in virtual time
+			}
+			_ = sched.Sleep(t.Context(), time.Second) // until the pool's watcher has ended, too
+			if got := yields.Load(); got != want {
+				t.Errorf("%d jobs of %v: the worker yielded %d times, want %d", jobs, took, got, want)
+			}
+		})
 	}
 }
 
