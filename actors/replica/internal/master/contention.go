@@ -40,11 +40,24 @@ func (costs lockCosts) add(id actors.ActorID, c lockCost) {
 	costs[id] = lockCost{was.waits + c.waits, was.conflicts + c.conflicts, was.waited + c.waited}
 }
 
+type rankedActor struct {
+	id actors.ActorID
+	lockCost
+}
+
 // ranked returns the actors, the one with the longest waits first.
-func (costs lockCosts) ranked() []actors.ActorID {
-	return slices.SortedFunc(maps.Keys(costs), func(a, b actors.ActorID) int {
-		return cmp.Or(cmp.Compare(costs[b].waited, costs[a].waited), rows.CompareActors(a, b))
+func (costs lockCosts) ranked() []rankedActor {
+	ranks := make([]rankedActor, 0, len(costs))
+	for id, c := range costs {
+		ranks = append(ranks, rankedActor{id, c})
+	}
+	slices.SortFunc(ranks, func(a, b rankedActor) int {
+		if a.waited != b.waited {
+			return cmp.Compare(b.waited, a.waited)
+		}
+		return rows.CompareActors(a.id, b.id)
 	})
+	return ranks
 }
 
 func (c *contention) add(id actors.ActorID, cost lockCost) {
@@ -53,7 +66,7 @@ func (c *contention) add(id actors.ActorID, cost lockCost) {
 	}
 	if len(c.current) >= contendedKept {
 		for _, cheap := range c.current.ranked()[contendedKept/2:] {
-			delete(c.current, cheap)
+			delete(c.current, cheap.id)
 		}
 	}
 	c.current.add(id, cost)
@@ -103,9 +116,8 @@ func (m *Master) Contended() (list []*messages.ContendedActor) {
 		sums.add(id, cost)
 	}
 	maps.DeleteFunc(sums, func(_ actors.ActorID, c lockCost) bool { return c.waited < int64(contendedMin) })
-	for _, id := range sums.ranked()[:min(len(sums), contendedListed)] {
-		c := sums[id]
-		list = append(list, &messages.ContendedActor{Actor: nameOf(id), Waits: c.waits, Waited: c.waited, Conflicts: c.conflicts})
+	for _, c := range sums.ranked()[:min(len(sums), contendedListed)] {
+		list = append(list, &messages.ContendedActor{Actor: nameOf(c.id), Waits: c.waits, Waited: c.waited, Conflicts: c.conflicts})
 	}
 	return list
 }
