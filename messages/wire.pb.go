@@ -2944,9 +2944,12 @@ type Reply struct {
 	// speed, and is not stored. Releases before 0.8 ignore it.
 	Crowded []uint32 `protobuf:"fixed32,162,rep,packed,name=crowded,proto3" json:"crowded,omitempty"`
 	// With CODE_OVERLOADED: where the client should send fewer calls.
-	Bottleneck    Bottleneck `protobuf:"varint,163,opt,name=bottleneck,proto3,enum=ringmaster.Bottleneck" json:"bottleneck,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Bottleneck Bottleneck `protobuf:"varint,163,opt,name=bottleneck,proto3,enum=ringmaster.Bottleneck" json:"bottleneck,omitempty"`
+	// With BOTTLENECK_MASTER: the first and the last partition of the master's group.
+	FirstPartition uint64 `protobuf:"varint,164,opt,name=first_partition,json=firstPartition,proto3" json:"first_partition,omitempty"`
+	LastPartition  uint64 `protobuf:"varint,165,opt,name=last_partition,json=lastPartition,proto3" json:"last_partition,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
@@ -3166,6 +3169,20 @@ func (x *Reply) GetBottleneck() Bottleneck {
 		return x.Bottleneck
 	}
 	return Bottleneck_BOTTLENECK_UNSPECIFIED
+}
+
+func (x *Reply) GetFirstPartition() uint64 {
+	if x != nil {
+		return x.FirstPartition
+	}
+	return 0
+}
+
+func (x *Reply) GetLastPartition() uint64 {
+	if x != nil {
+		return x.LastPartition
+	}
+	return 0
 }
 
 // CallBatch carries calls on client connections.
@@ -6590,7 +6607,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xbf\x06\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\x91\a\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -6622,7 +6639,9 @@ const file_wire_proto_rawDesc = "" +
 	"\acrowded\x18\xa2\x01 \x03(\aR\acrowded\x127\n" +
 	"\n" +
 	"bottleneck\x18\xa3\x01 \x01(\x0e2\x16.ringmaster.BottleneckR\n" +
-	"bottleneck\"3\n" +
+	"bottleneck\x12(\n" +
+	"\x0ffirst_partition\x18\xa4\x01 \x01(\x04R\x0efirstPartition\x12&\n" +
+	"\x0elast_partition\x18\xa5\x01 \x01(\x04R\rlastPartition\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +

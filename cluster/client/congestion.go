@@ -2,6 +2,7 @@ package client
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,34 +13,40 @@ import (
 // congestion limits the calls to masters and actors that can't keep up. A refusal costs a master up to half as much as a success, so
 // at twice its peak rate it would do little else. The client refuses most of the excess itself.
 //
-// After a refusal that names a bottleneck, each call there needs credit, and each other reply gives credit for 1.1 calls. So the
-// master refuses at most one call in eleven, and always has work. A refusal without a bottleneck counts as such a reply. Its cause may
-// be the slow receiver of a transaction, which must not limit the transactions with others.
+// After a refusal that names a bottleneck, each call there needs credit, and each other reply gives credit for 1.1 calls. Under
+// lasting overload, the master then refuses about one call in eleven, and always has work. A refusal without a bottleneck counts as such
+// a reply. Its cause may be the slow receiver of a transaction, which must not limit the transactions with others.
 type congestion struct {
 	// active spares calls the lock while there are no budgets.
 	active  atomic.Bool
 	mu      sync.Mutex
-	budgets map[bottleneck]*budget
+	masters []*masterBudget
+	methods map[actorMethod]*budget
 }
 
-// bottleneck is the master of a partition, or one method of an actor.
-type bottleneck struct {
-	partition         uint64
-	kind, key, method string
+// masterBudget is for all partitions of a group. With a budget for each, their probes alone could overload the master.
+type masterBudget struct {
+	first, last uint64
+	budget
 }
+
+type actorMethod struct{ kind, key, method string }
 
 type budget struct {
 	credit int
-	// refused is the client's time of the newest refusal. probed is that, or when a call last went without credit.
+	// refused is the client's time of the node's newest refusal. probed is that, or when a call last went without credit.
 	refused, probed int64
+	// needed is refused, or when a call last lacked credit. A budget that ended earlier would let the whole excess through at once.
+	needed int64
 }
 
 const (
 	callCredit, replyCredit = 10, 11
 	// refusedCredit is the most that a refusal leaves. It is not zero, so that a single refusal delays no caller's next call.
 	refusedCredit = 4 * callCredit
-	// budgetKept is how long a refusal has an effect.
-	budgetKept = 2 * time.Second
+	// A budget ends budgetKept after it was needed, and at most refusalKept after the node's refusal. With distant nodes or slow
+	// handlers, the credit may grow too slowly to catch up with the calls.
+	budgetKept, refusalKept = 2 * time.Second, 10 * time.Second
 	// retryTimeMin is the time that a call must have left to try again. With less, it would take the credit of one that can succeed.
 	retryTimeMin = 2 * time.Second
 	// probeInterval is the time between calls without credit. Without them, no reply might come to give some.
@@ -51,8 +58,16 @@ func (op *operation) needsCredit() bool {
 	return !op.lost && !op.poll && op.call.GetQuestion() == nil && op.call.GetMaxLagMs() == 0
 }
 
-func (op *operation) bottlenecks() (master, actor bottleneck) {
-	return bottleneck{partition: op.partition}, bottleneck{op.partition, op.call.GetKind(), op.call.GetKey(), op.call.GetMethod()}
+func (op *operation) actorMethod() actorMethod {
+	return actorMethod{op.call.GetKind(), op.call.GetKey(), op.call.GetMethod()}
+}
+
+// budgetsOf returns the budgets that apply to a call. Each may be nil.
+func (g *congestion) budgetsOf(op *operation) (ofMaster, ofActor *budget) {
+	if i := slices.IndexFunc(g.masters, func(m *masterBudget) bool { return m.first <= op.partition && op.partition <= m.last }); i >= 0 {
+		ofMaster = &g.masters[i].budget
+	}
+	return ofMaster, g.methods[op.actorMethod()]
 }
 
 // noteReply takes the reply to an attempt.
@@ -63,28 +78,24 @@ func (g *congestion) noteReply(op *operation, r *messages.Reply, now func() int6
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	note := func(at bottleneck, refused bool) {
-		if refused {
-			g.limit(at, now())
-		} else if b := g.budgets[at]; b != nil {
-			b.credit += replyCredit
+	ofMaster, ofActor := g.budgetsOf(op)
+	if cause == messages.Bottleneck_BOTTLENECK_MASTER {
+		limited := &masterBudget{r.GetFirstPartition(), r.GetLastPartition(), ofMaster.afterRefusal(now())}
+		// After a split, the group's earlier budget has partitions of another master.
+		g.masters = slices.DeleteFunc(g.masters, func(m *masterBudget) bool { return m.first <= limited.last && limited.first <= m.last })
+		g.masters = append(g.masters, limited)
+	} else {
+		ofMaster.earn()
+	}
+	if cause == messages.Bottleneck_BOTTLENECK_ACTOR {
+		if g.methods == nil {
+			g.methods = map[actorMethod]*budget{}
 		}
+		g.methods[op.actorMethod()] = new(ofActor.afterRefusal(now()))
+	} else {
+		ofActor.earn()
 	}
-	master, actor := op.bottlenecks()
-	note(master, cause == messages.Bottleneck_BOTTLENECK_MASTER)
-	note(actor, cause == messages.Bottleneck_BOTTLENECK_ACTOR)
-}
-
-func (g *congestion) limit(at bottleneck, now int64) {
-	if g.budgets == nil {
-		g.budgets = map[bottleneck]*budget{}
-		g.active.Store(true)
-	}
-	credit := refusedCredit
-	if b := g.budgets[at]; b != nil {
-		credit = min(b.credit, credit)
-	}
-	g.budgets[at] = &budget{credit: credit, refused: now, probed: now}
+	g.active.Store(len(g.masters)+len(g.methods) > 0)
 }
 
 // refusal returns the client's own refusal of an attempt, or nil.
@@ -94,8 +105,7 @@ func (g *congestion) refusal(op *operation, now int64) *messages.Reply {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	master, actor := op.bottlenecks()
-	ofMaster, ofActor := g.budgets[master], g.budgets[actor]
+	ofMaster, ofActor := g.budgetsOf(op)
 	if ofMaster.allows(now) && ofActor.allows(now) {
 		ofMaster.spend(now)
 		ofActor.spend(now)
@@ -111,9 +121,27 @@ func (g *congestion) refusal(op *operation, now int64) *messages.Reply {
 	return reply
 }
 
-// allows and spend accept a nil budget.
+// afterRefusal, earn, allows and spend accept a nil budget.
+func (b *budget) afterRefusal(now int64) budget {
+	credit := refusedCredit
+	if b != nil {
+		credit = min(b.credit, credit)
+	}
+	return budget{credit: credit, refused: now, probed: now, needed: now}
+}
+
+func (b *budget) earn() {
+	if b != nil {
+		b.credit += replyCredit
+	}
+}
+
 func (b *budget) allows(now int64) bool {
-	return b == nil || b.credit >= callCredit || now-b.probed >= int64(probeInterval)
+	if b == nil || b.credit >= callCredit {
+		return true
+	}
+	b.needed = now
+	return now-b.probed >= int64(probeInterval)
 }
 
 func (b *budget) spend(now int64) {
@@ -126,13 +154,17 @@ func (b *budget) spend(now int64) {
 	}
 }
 
-// sweep ends the budgets without a recent refusal.
+func (b *budget) ended(now int64) bool {
+	return now-b.needed > int64(budgetKept) || now-b.refused > int64(refusalKept)
+}
+
 func (g *congestion) sweep(now int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	maps.DeleteFunc(g.budgets, func(_ bottleneck, b *budget) bool { return now-b.refused > int64(budgetKept) })
-	if len(g.budgets) == 0 {
-		g.budgets = nil
+	g.masters = slices.DeleteFunc(g.masters, func(m *masterBudget) bool { return m.ended(now) })
+	maps.DeleteFunc(g.methods, func(_ actorMethod, b *budget) bool { return b.ended(now) })
+	if len(g.masters)+len(g.methods) == 0 {
+		g.methods = nil // which frees its memory
 		g.active.Store(false)
 	}
 }

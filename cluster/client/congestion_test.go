@@ -14,15 +14,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// refusalFor returns a refusal by the master of the partitions 1 and 2.
 func refusalFor(cause messages.Bottleneck) *messages.Reply {
-	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: cause}
+	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000, Bottleneck: cause, FirstPartition: 1, LastPartition: 2}
 }
 
-// keyBeside returns another key, in the partition of "hot" or in a different one.
-func keyBeside(samePartition bool) string {
-	hot := ring.Partition("counter", "hot", fakePartitions)
+func keyIn(partition uint64) string {
 	for i := 0; ; i++ {
-		if key := strconv.Itoa(i); (ring.Partition("counter", key, fakePartitions) == hot) == samePartition {
+		if key := strconv.Itoa(i); ring.Partition("counter", key, fakePartitions) == partition {
 			return key
 		}
 	}
@@ -31,6 +30,7 @@ func keyBeside(samePartition bool) string {
 // The node refuses all calls to one actor. The client spares it those that the refusals name, and no others.
 func TestClientRefusesTheExcess(t *testing.T) {
 	const calls = 200
+	hot := keyIn(1)
 	for cause, want := range map[messages.Bottleneck]struct{ spared, neighborServed bool }{
 		messages.Bottleneck_BOTTLENECK_UNSPECIFIED: {false, true},
 		messages.Bottleneck_BOTTLENECK_ACTOR:       {true, true},
@@ -42,22 +42,22 @@ func TestClientRefusesTheExcess(t *testing.T) {
 				c := w.dial()
 				var refused atomic.Int64
 				w.nodes[0].on(func(call *messages.Call) *messages.Reply {
-					if call.GetKey() != "hot" {
+					if call.GetKey() != hot {
 						return nil
 					}
 					refused.Add(1)
 					return refusalFor(cause)
 				})
-				served := offer(t, c, calls, "hot", keyBeside(true), keyBeside(false))
+				served := offer(t, c, calls, hot, keyIn(2), keyIn(3))
 				if spared := refused.Load() < calls/4; spared != want.spared {
 					t.Errorf("the node refused %d of %d calls", refused.Load(), calls)
 				}
 				if (served[1] == calls) != want.neighborServed || served[2] != calls {
-					t.Errorf("of %d calls, %d succeeded in the same partition, and %d in another", calls, served[1], served[2])
+					t.Errorf("of %d calls, %d succeeded in the same group, and %d in another", calls, served[1], served[2])
 				}
 				_ = sched.Sleep(t.Context(), budgetKept+time.Second) // in virtual time
 				w.nodes[0].on(func(*messages.Call) *messages.Reply { return nil })
-				if served := offer(t, c, calls, "hot"); served[0] != calls || c.congestion.active.Load() {
+				if served := offer(t, c, calls, hot); served[0] != calls || c.congestion.active.Load() {
 					t.Errorf("after the overload, %d of %d calls succeeded", served[0], calls)
 				}
 			})
@@ -87,6 +87,58 @@ func offer(t *testing.T, c *Client, calls int, keys ...string) []int {
 	}
 	callers.Wait()
 	return served
+}
+
+// tryCall reports whether the client would send a call to a partition.
+func tryCall(g *congestion, partition uint64, now time.Duration) bool {
+	return g.refusal(&operation{partition: partition, call: &messages.Call{}}, int64(now)) == nil
+}
+
+func noteReply(g *congestion, r *messages.Reply, now time.Duration) {
+	g.noteReply(&operation{partition: 1, call: &messages.Call{}}, r, func() int64 { return int64(now) })
+}
+
+// callsAllowed uses up the credit for partition 1.
+func callsAllowed(g *congestion, now time.Duration) (n int) {
+	for n < 1000 && tryCall(g, 1, now) {
+		n++
+	}
+	return n
+}
+
+// A master that gets just enough calls refuses none for seconds. The excess must not reach it all at once then.
+func TestBudgetLastsWhileCallsLackCredit(t *testing.T) {
+	var g congestion
+	noteReply(&g, refusalFor(messages.Bottleneck_BOTTLENECK_MASTER), 0)
+	callsAllowed(&g, 0)
+	for now := time.Second; now <= refusalKept; now += time.Second {
+		g.sweep(int64(now))
+		for range 10 {
+			noteReply(&g, &messages.Reply{Code: messages.Code_CODE_OK}, now)
+		}
+		if got := callsAllowed(&g, now); got != 12 {
+			t.Errorf("after %v, the client sent %d calls, want 11 and a probe", now, got)
+		}
+	}
+	g.sweep(int64(refusalKept + time.Second))
+	if g.active.Load() {
+		t.Error("the budget lasts although the node refuses nothing")
+	}
+}
+
+func TestSplitFreesThePartitionsOfTheNewGroup(t *testing.T) {
+	var g congestion
+	refusal := refusalFor(messages.Bottleneck_BOTTLENECK_MASTER)
+	noteReply(&g, refusal, 0)
+	callsAllowed(&g, 0)
+	if tryCall(&g, 2, 0) {
+		t.Error("before the split, partition 2 has credit of its own")
+	}
+	refusal.LastPartition = 1
+	noteReply(&g, refusal, 0)
+	if tryCall(&g, 1, 0) || !tryCall(&g, 2, 0) {
+		t.Error("after the split, the budget must apply to partition 1 only")
+	}
 }
 
 func TestOneRefusalDelaysNoCall(t *testing.T) {

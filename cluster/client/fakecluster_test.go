@@ -174,7 +174,7 @@ func (n *fakeNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 			copied := &messages.Reply{
 				Id: c.GetId(), Code: r.GetCode(), Message: r.GetMessage(), MasterNode: r.GetMasterNode(),
 				RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(), Payload: r.GetPayload(), Index: r.GetIndex(),
-				Bottleneck: r.GetBottleneck(),
+				Bottleneck: r.GetBottleneck(), FirstPartition: r.GetFirstPartition(), LastPartition: r.GetLastPartition(),
 			}
 			done(copied)
 			return

@@ -67,7 +67,8 @@ func ordinaryReply(r *messages.Reply) bool {
 	return r != nil && r.Rejection == nil && r.Message == "" && r.RetryAfterMs == 0 && r.LagMs == 0 &&
 		len(r.Missing) == 0 && len(r.Digest) == 0 && !r.Replayed && !r.ReplyDropped && !r.ByAlias && !r.DiskFull &&
 		!r.NeedsProgram && !r.Unchanged && !r.DependsOnTime && !r.DependsOnCaller && r.Hold == 0 && r.Lock == 0 && r.Origin == 0 &&
-		len(r.Crowded) == 0 && r.Bottleneck == 0 && len(r.ProtoReflect().GetUnknown()) == 0 && utf8.ValidString(r.MasterNode)
+		len(r.Crowded) == 0 && r.Bottleneck == 0 && r.FirstPartition == 0 && r.LastPartition == 0 &&
+		len(r.ProtoReflect().GetUnknown()) == 0 && utf8.ValidString(r.MasterNode)
 }
 
 // AppendRoute appends a route to the body of a frame.

@@ -35,11 +35,11 @@ type congestion struct {
 	// unloaded is about the time in progress that no smaller window would shorten, as with distant replicas.
 	unloaded meanTime
 	// waiting is in the order of arrival. It has not been empty since the steady time waitingSince. excess is set if it has refused a
-	// call since then.
-	waiting      []waitingCall
-	waitingSince int64
-	excess       bool
-	saturation   saturation
+	// call since then, or within excessKept before. refusedAt is the time of that refusal.
+	waiting                 []waitingCall
+	waitingSince, refusedAt int64
+	excess                  bool
+	saturation              saturation
 }
 
 // waitingCall is a call that has passed all checks, and has not reached its actor.
@@ -61,6 +61,8 @@ const (
 	// A burst may wait for 1/burstShare of a call's timeout, and a queue that lasts longer for 1/standingShare. A queue that exceeds
 	// that too will not drain, and each call that passes it would have little time left. So calls then wait for 1/excessShare.
 	burstShare, standingShare, excessShare = 2, 3, 5
+	// excessKept bridges the moments in which the queue is empty only because clients hold calls back.
+	excessKept = 5 * time.Second
 	// slowHandler is the mean duration from which the calls of a method don't count. They wait for workers, not for the loop.
 	slowHandler = 5 * time.Millisecond
 )
@@ -87,7 +89,8 @@ func (c *congestion) holds(t *turn, b *actors.Behavior) bool {
 	}
 	now := c.env.Cfg.Steady()
 	if len(c.waiting) == 0 {
-		c.waitingSince, c.excess = now, false
+		c.waitingSince = now
+		c.excess = c.excess && now-c.refusedAt < int64(excessKept)
 	}
 	c.waiting = append(c.waiting, waitingCall{t, b, now})
 	return true
@@ -225,7 +228,7 @@ func (rn *runner) refuseWaiting() {
 		if t.deadline == 0 || !overdue || !t.mayBeLate() {
 			return false
 		}
-		c.excess = true
+		c.excess, c.refusedAt = true, now
 		rn.refuseCall(t, messages.Bottleneck_BOTTLENECK_MASTER)
 		return true
 	})

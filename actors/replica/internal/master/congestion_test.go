@@ -51,6 +51,9 @@ func TestExcessWaitsForRoomAndIsRefusedThere(t *testing.T) {
 	f.ticks(1)
 	wantStatuses(t, "OVERLOADED waits", excess, patient)
 	wantExactly(t, "bottleneck", excess.GetBottleneck(), messages.Bottleneck_BOTTLENECK_MASTER)
+	parts := f.state.Partitions()
+	wantExactly(t, "first partition", excess.GetFirstPartition(), parts[0].Number)
+	wantExactly(t, "last partition", excess.GetLastPartition(), parts[len(parts)-1].Number)
 
 	// The queue has not drained, so a further call waits less.
 	next := f.offer(1, time.Second)[0]
@@ -73,6 +76,23 @@ func TestStandingQueueRefusesOnlyOnceItIsTooLong(t *testing.T) {
 	wantStatuses(t, "waits", queued)
 	f.ticks(1)
 	wantStatuses(t, "OVERLOADED", queued)
+}
+
+// A client that holds calls back lets the queue drain now and then.
+func TestExcessOutlastsAnEmptyQueueForAWhile(t *testing.T) {
+	for pause, want := range map[time.Duration]string{time.Second: "OVERLOADED", excessKept: "waits"} {
+		f := newLocalFixture(t)
+		f.log.holdEntries = true
+		f.offer(windowStart, time.Hour)
+		refused := f.offer(1, time.Second)[0]
+		f.wait(time.Second/burstShare + pause)
+		wantStatuses(t, "OVERLOADED", refused)
+		f.offer(1, time.Hour)
+		f.wait(time.Second / burstShare)
+		queued := f.offer(1, time.Second)[0]
+		f.wait(time.Second / 4)
+		wantStatuses(t, want, queued)
+	}
 }
 
 func TestCallsThatWaitForRoomKeepTheirOrderAndRunOnce(t *testing.T) {

@@ -96,6 +96,11 @@ func (cs *crowds) noteDecision(p *preparedTurn) {
 			// Slow receivers give too few samples for a meanTime. An estimate that is too high would refuse calls, so it falls at once.
 			r.took = min((3*cmp.Or(r.took, took)+took)/4, took)
 			cs.receivers[tag] = r
+			// A fast receiver has hundreds of transactions when it becomes crowded, and a gate for one would take seconds to widen.
+			// By Little's law, these shares add up to the number that it serves in half of crowdedWait.
+			if p.turn.visit == nil && r.until >= cs.env.Tick {
+				cs.gates.widen(gateOfReceiver(tag), int(gateSteps*crowdedWait/2/max(took, crowdedWait/2)))
+			}
 		}
 	}
 }

@@ -164,3 +164,36 @@ func TestCallThatReturnsTooLateFromAGateIsRefused(t *testing.T) {
 	wantStatuses(t, "OVERLOADED", p)
 	wantExactly(t, "leaves the gate", f.endNextWith(messages.Code_CODE_OK).GetQuestion().GetLeaveGate().GetId(), id)
 }
+
+// The transactions that are under way when their receiver becomes crowded show how many it can serve.
+func TestGateOfAReceiverStartsWithRoomForItsRate(t *testing.T) {
+	const open = 40
+	b := protocol.ActorTag("counter", "b")
+	for took, want := range map[time.Duration]int{crowdedWait: 1 + open/2, 2 * crowdedWait: 1 + open/4} {
+		f := newLevel5Fixture(t)
+		for i := range uint64(open) {
+			f.call(moveOf(fmt.Sprint("a", i), "b", 1+i))
+		}
+		f.now += int64(took)
+		for range open {
+			f.replyToNext(&messages.Reply{Code: messages.Code_CODE_OK, Crowded: []uint32{b}})
+		}
+		f.ticks(1)
+		wantExactly(t, "places", f.gates.get(gateOfReceiver(b)).width/gateSteps, want)
+	}
+}
+
+func TestRefusalAtAGateNamesOnlyASaturatedMaster(t *testing.T) {
+	for load, want := range map[float64]messages.Bottleneck{
+		0.1: messages.Bottleneck_BOTTLENECK_UNSPECIFIED, 1: messages.Bottleneck_BOTTLENECK_MASTER,
+	} {
+		f := newLevel5Fixture(t)
+		f.loadLoop(load)
+		f.crowds.prolongReceiver(protocol.ActorTag("counter", "b"))
+		p := f.call(withTimeout(moveOf("a", "b", 1), time.Second))
+		f.ledger.congestion.saturation.open.Add(f.env.Tick, saturatedMin)
+		f.endNextWith(messages.Code_CODE_OVERLOADED)
+		wantStatuses(t, "OVERLOADED", p)
+		wantExactly(t, "bottleneck", p.GetBottleneck(), want)
+	}
+}

@@ -18,6 +18,7 @@ type crowds struct {
 	env    *shared.Env
 	ledger *ledger
 	runner *runner
+	gates  *gates
 	// visits has those that wait, and those that stopped since the last tick.
 	visits []*visit
 	// receivers has the tags of the crowded receivers; see crowded_receivers.go.

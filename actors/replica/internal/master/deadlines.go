@@ -206,6 +206,14 @@ func (t *turn) ownBottleneck() messages.Bottleneck {
 	return messages.Bottleneck_BOTTLENECK_ACTOR
 }
 
+// nameBottleneck tells the client where to send fewer calls. It does not know which partitions share a master.
+func (rn *runner) nameBottleneck(reply *messages.Reply, cause messages.Bottleneck) {
+	reply.Bottleneck = cause
+	if cause == messages.Bottleneck_BOTTLENECK_MASTER {
+		reply.FirstPartition, reply.LastPartition = rn.env.Group.First(), rn.env.Group.Partition(uint32(rn.reads.state.Count()-1))
+	}
+}
+
 // refuseCall refuses a call that can't end in time.
 func (rn *runner) refuseCall(t *turn, cause messages.Bottleneck) {
 	id := t.actor()
@@ -214,6 +222,10 @@ func (rn *runner) refuseCall(t *turn, cause messages.Bottleneck) {
 		rn.env.Transactions.Overloaded.Add(1)
 	}
 	reply := turns.LateReply(t.Name(), id, t.timeLeft(rn.env))
-	reply.Bottleneck = cause
+	// Whatever the call has waited for, a saturated master can't afford the refusals.
+	if cause == messages.Bottleneck_BOTTLENECK_UNSPECIFIED && rn.ledger.congestion.saturation.full(rn.env) {
+		cause = messages.Bottleneck_BOTTLENECK_MASTER
+	}
+	rn.nameBottleneck(reply, cause)
 	rn.ledger.abandon(t, reply)
 }

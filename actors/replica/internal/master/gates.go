@@ -37,7 +37,7 @@ type gate struct {
 	inside, waiting []*applicant
 	// stay is the mean time inside. interval is the mean time between two entries while others wait.
 	stay, interval meanTime
-	// enteredAt is the steady time of the newest entry.
+	// enteredAt is the steady time of the newest entry, or else of the gate's creation.
 	enteredAt int64
 }
 
@@ -70,7 +70,7 @@ func (gs *gates) get(name string) *gate {
 	if g := gs.byName[name]; g != nil {
 		return g
 	}
-	g := &gate{name: name, width: gateSteps, pace: 1}
+	g := &gate{name: name, width: gateSteps, pace: 1, enteredAt: gs.env.Cfg.Steady()}
 	if strings.HasPrefix(name, receiverGate) {
 		g.pace = receiverPace
 	}
@@ -80,6 +80,21 @@ func (gs *gates) get(name string) *gate {
 	gs.byName[name] = g
 	gs.all = append(gs.all, g)
 	return g
+}
+
+// widen gives a gate more room.
+func (gs *gates) widen(name string, steps int) {
+	g := gs.get(name)
+	g.width += steps
+	gs.admit(g)
+}
+
+// admit lets in as many waiting transactions as the gate has room for.
+func (gs *gates) admit(g *gate) {
+	for len(g.waiting) > 0 && !g.full() {
+		gs.letIn(g, g.waiting[0], true)
+		g.waiting = slices.Delete(g.waiting, 0, 1)
+	}
 }
 
 func (g *gate) full() bool { return len(g.inside) >= g.width/gateSteps }
@@ -131,10 +146,7 @@ func (gs *gates) leave(req *call.Request) {
 	} else if len(g.waiting) > 0 { // a gate that limits nobody would grow without bound
 		g.width += g.pace
 	}
-	for len(g.waiting) > 0 && !g.full() {
-		gs.letIn(g, g.waiting[0], true)
-		g.waiting = slices.Delete(g.waiting, 0, 1)
-	}
+	gs.admit(g)
 	gs.answer(&messages.Reply{Code: messages.Code_CODE_OK}, req)
 }
 

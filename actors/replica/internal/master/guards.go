@@ -113,7 +113,7 @@ func (m *Master) refuseForQueue(id actors.ActorID, t *turn) *messages.Reply {
 		Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later", t.pt.Number, pending-1),
 	}
 	if 2*len(m.ledger.congestion.waiting) > pending { // otherwise they wait for a few slow actors
-		reply.Bottleneck = messages.Bottleneck_BOTTLENECK_MASTER
+		m.runner.nameBottleneck(reply, messages.Bottleneck_BOTTLENECK_MASTER)
 	}
 	return reply
 }

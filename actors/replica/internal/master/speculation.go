@@ -74,7 +74,7 @@ func (m *Master) speculate() {
 		env: env, state: state, mode: m.mode, ledger: ledger, pipeline: s.pipeline, sessions: s.sessions, active: s.active,
 		recorder: s.recorder, runner: s.runner, admit: m.admitTurn,
 	}
-	s.crowds = &crowds{env: env, ledger: ledger, runner: s.runner, receivers: map[uint32]crowdedReceiver{}}
+	s.crowds = &crowds{env: env, ledger: ledger, runner: s.runner, gates: &m.gates, receivers: map[uint32]crowdedReceiver{}}
 	s.runner.transactions, s.runner.crowds = s.transactions, s.crowds
 	s.asks = newAsks(env, ledger, s.runner)
 	s.verdicts = &verdicts{
