@@ -56,7 +56,7 @@ const (
 	quickShare, briefTime = 4, 100 * time.Millisecond
 	// A call counts for briefTime while it waits for an actor. A transaction counts for as long as commitsCounted commits take.
 	commitsCounted = 8
-	// passesPerWindow spreads the window over several passes. In one, the loop would be idle while all calls wait for their commit.
+	// passesPerWindow spreads the lower limit over several passes. In one, the loop would be idle while all calls wait for their commit.
 	passesPerWindow = 4
 	// A burst may wait for 1/burstShare of a call's timeout, and a queue that lasts longer for 1/standingShare. A queue that exceeds
 	// that too will not drain, and each call that passes it would have little time left. So calls then wait for 1/excessShare.
@@ -103,7 +103,7 @@ func (m *Master) admitWaiting() {
 		if pass := m.env.Throttle.Pass(); pass != c.pass {
 			c.pass, c.admitted = pass, 0
 		}
-		if c.admitted >= int(c.window)/passesPerWindow {
+		if c.admitted >= int(min(c.window, c.saturation.limit(m.env)))/passesPerWindow {
 			m.env.WakeInNextPass()
 			return
 		}

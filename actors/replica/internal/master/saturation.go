@@ -33,14 +33,17 @@ const (
 	quickestFactor = 4
 )
 
-func (s *saturation) full(env *shared.Env) bool {
+func (s *saturation) full(env *shared.Env) bool { return float64(s.open.Count(env.Tick)) >= s.limit(env) }
+
+// limit is infinite on an idle loop.
+func (s *saturation) limit(env *shared.Env) float64 {
 	allowed := max(briefTime, quickestFactor*s.quickest)
 	if env.Throttle.Backlogged() { // background work makes each pass long, and fewer calls would only give it more room
 		allowed *= 2
 	}
 	// The limit sets in gradually. Otherwise each calm moment would let the whole queue in.
 	share := min(env.Throttle.Load()/saturatedLoad, 1)
-	return float64(s.open.Count(env.Tick))*share*share >= max(s.rate*allowed.Seconds(), saturatedMin)
+	return max(s.rate*allowed.Seconds(), saturatedMin) / (share * share)
 }
 
 func (s *saturation) admit(env *shared.Env, req *call.Request) {
