@@ -32,16 +32,15 @@ var peakCallers = []int{64, 256, 1024, crowdCallers}
 
 // BenchmarkOverload compares the calls that are answered in time under overload with the peak, which is the best rate of any number
 // of callers. One overload has 4,000 callers. The other starts calls at twice the peak rate, however many are open.
+//
+// The speed of a virtual machine can halve within seconds. So a second cluster shares the cores, and runs at its peak meanwhile.
 func BenchmarkOverload(b *testing.B) {
 	b.Run("writes", func(b *testing.B) {
-		n := start(b, cluster.DefaultPartitions)
-		n.overload(func() *messages.Call { return writeCall(rand.IntN(*active), valueBytes, *callTimeout) })
+		overload(b, func(*nodes) {}, func() *messages.Call { return writeCall(rand.IntN(*active), valueBytes, *callTimeout) })
 	})
 	transfers := func(accounts load.Accounts) func(*testing.B) {
 		return func(b *testing.B) {
-			n := start(b, cluster.DefaultPartitions)
-			n.openAccounts(accounts)
-			n.overload(func() *messages.Call {
+			overload(b, func(n *nodes) { n.openAccounts(accounts) }, func() *messages.Call {
 				from, to := accounts.Transfer()
 				request := &bankpb.TransferRequest{To: accounts.Key(to), Amount: 1}
 				return accountCall(accounts.Key(from), bank.Pay.Name(), request, *callTimeout)
@@ -72,61 +71,72 @@ func (n *nodes) openAccounts(accounts load.Accounts) {
 	}
 }
 
-// overload reports the medians of the ratios to the peak, and the unknown outcomes and late answers among all failures.
-func (n *nodes) overload(next func() *messages.Call) {
-	debug.SetGCPercent(400) // as in "ringmaster bench"
-	n.isolateCallers()
-	c := n.dial()
-	defer c.Close()
-	var failed, unknown int64
-	measure := func(rate, callers int) float64 {
-		var refused, others atomic.Int64
-		l := load.New(n.b.Context(), func(err error) {
-			if isRefusal(err) {
-				refused.Add(1)
-			} else {
-				others.Add(1)
-			}
-		})
-		start := func(done func(error)) { callInTime(c, next(), done) }
-		if rate > 0 {
-			l.Pace(rate, start)
+// target is a cluster under load, with the failures of its calls.
+type target struct {
+	client          *client.Client
+	next            func() *messages.Call
+	failed, unknown atomic.Int64
+}
+
+// offer starts calls at a rate, and those of some callers.
+func (t *target) offer(ctx context.Context, rate, callers int) *load.Load {
+	l := load.New(ctx, func(err error) {
+		t.failed.Add(1)
+		if !isRefusal(err) {
+			t.unknown.Add(1)
 		}
-		for range callers {
-			l.Chain(start)
-		}
-		l.Wait(*warmup)
-		before := n.cpu()
-		perSecond := l.Measure(*duration).PerSecond()
-		cores := (n.cpu() - before).Seconds() / duration.Seconds()
-		l.Stop(n.b.Context())
-		n.b.Logf("rate %d, %d callers: %.0f/s on %.2f cores; %d refused, %d unknown",
-			rate, callers, perSecond, cores, refused.Load(), others.Load())
-		failed += refused.Load() + others.Load()
-		unknown += others.Load()
-		return perSecond
+	})
+	start := func(done func(error)) { callInTime(t.client, t.next(), done) }
+	if rate > 0 {
+		l.Pace(rate, start)
 	}
-	// Each run measures the peak again. The best of several samples would be too high on a machine whose speed drifts.
-	var best int
-	var bestRate float64
-	for _, callers := range peakCallers {
-		if rate := measure(0, callers); rate > bestRate {
-			best, bestRate = callers, rate
+	for range callers {
+		l.Chain(start)
+	}
+	return l
+}
+
+// overload reports the medians of the ratios to the peak, and the unknown outcomes and late answers among all failures.
+func overload(b *testing.B, prepare func(*nodes), next func() *messages.Call) {
+	debug.SetGCPercent(400) // as in "ringmaster bench"
+	clusters := []*nodes{start(b, cluster.DefaultPartitions), start(b, cluster.DefaultPartitions)}
+	for _, n := range clusters {
+		prepare(n)
+	}
+	tested, reference := &target{client: clusters[0].dial(), next: next}, &target{client: clusters[1].dial(), next: next}
+	defer tested.client.Close()
+	defer reference.client.Close()
+	for _, n := range clusters {
+		n.isolateCallers()
+	}
+	best := peakCallers[0]
+	// compare returns the rate of the tested cluster as a share of the other one's, and that rate.
+	compare := func(rate, callers int) (ratio, peak float64) {
+		l, beside := tested.offer(b.Context(), rate, callers), reference.offer(b.Context(), 0, best)
+		l.Wait(*warmup)
+		var got float64
+		peak = beside.During(func() { got = l.Measure(*duration).PerSecond() }).PerSecond()
+		beside.Stop(b.Context())
+		l.Stop(b.Context())
+		b.Logf("rate %d, %d callers: %.0f/s; %d callers: %.0f/s", rate, callers, got, best, peak)
+		return got / peak, peak
+	}
+	for _, callers := range peakCallers[1:] {
+		if ratio, _ := compare(0, callers); ratio > 1 {
+			best = callers
 		}
 	}
 	var peaks, twice, crowd []float64
 	for range *runs {
-		withCrowd := measure(0, crowdCallers)
-		peak := measure(0, best)
-		peaks = append(peaks, peak)
-		crowd = append(crowd, withCrowd/peak)
-		twice = append(twice, measure(max(int(2*peak), 1), 0)/peak)
+		withCrowd, peak := compare(0, crowdCallers)
+		atTwice, _ := compare(max(int(2*peak), 1), 0)
+		peaks, crowd, twice = append(peaks, peak), append(crowd, withCrowd), append(twice, atTwice)
 	}
-	n.b.Logf("%d callers reach the peak; ratios at twice the rate %.2f, with the crowd %.2f", best, twice, crowd)
-	n.b.ReportMetric(load.Median(peaks), "peak/s")
-	n.b.ReportMetric(load.Median(twice), "twice-ratio")
-	n.b.ReportMetric(load.Median(crowd), "crowd-ratio")
-	n.b.ReportMetric(100*float64(unknown)/float64(max(failed, 1)), "%unknown")
+	b.Logf("%d callers reach the peak; ratios at twice the rate %.2f, with the crowd %.2f", best, twice, crowd)
+	b.ReportMetric(load.Median(peaks), "peak/s")
+	b.ReportMetric(load.Median(twice), "twice-ratio")
+	b.ReportMetric(load.Median(crowd), "crowd-ratio")
+	b.ReportMetric(100*float64(tested.unknown.Load())/float64(max(tested.failed.Load(), 1)), "%unknown")
 }
 
 // isolateCallers gives the callers the first core, and the nodes all others. At twice the rate, the callers would otherwise take

@@ -141,7 +141,7 @@ var targets = bounds{0.9, 0.5, 0.01}
 
 // looseBounds are for the loads that meet the targets with too little room for the scheduler's randomness, or miss them.
 var looseBounds = map[string]bounds{
-	"commands": {0.85, 0.5, 0.01}, "one receiver": {0.85, 0.45, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
+	"one receiver": {0.85, 0.5, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
 	"chains": {0.9, 0.5, 0.02}, "3 slow": {0.75, 0.5, 0.01},
 	// Each master admits at least one transaction, and two in opposite orders waste a slow handler.
 	"2 slow, any order": {0.6, 0.2, 0.01},
@@ -295,8 +295,8 @@ func (l tallyLoad) measure(t *testing.T, want bounds, call func() error, rate, c
 	succeeded := running.Stop(t.Context())
 	t.Logf("rate %d, %d callers: %.1f/s; %d succeeded, %d failed, %d unknown", rate, callers, perSecond, succeeded, failed, unknown)
 	allowed := want.unknown * float64(failed)
-	if callers == l.callers { // at the peak, there may be a single failure
-		allowed = max(allowed, 1)
+	if callers == l.callers { // at the peak, too few calls fail for a share of them to mean anything
+		allowed = max(allowed, 1, float64(succeeded)/500)
 	}
 	if float64(unknown) > allowed {
 		t.Errorf("%d of %d failures are no refusals, such as: %v", unknown, failed, example)
