@@ -103,8 +103,9 @@ func overload(b *testing.B, prepare func(*nodes), next func() *messages.Call) {
 	for _, n := range clusters {
 		prepare(n)
 	}
-	tested, reference := &target{client: clusters[0].dial(), next: next}, &target{client: clusters[1].dial(), next: next}
+	tested := &target{client: clusters[0].dial(), next: next}
 	defer tested.client.Close()
+	reference := &target{client: clusters[1].dial(), next: next}
 	defer reference.client.Close()
 	for _, n := range clusters {
 		n.isolateCallers()
@@ -112,7 +113,8 @@ func overload(b *testing.B, prepare func(*nodes), next func() *messages.Call) {
 	best := peakCallers[0]
 	// compare returns the rate of the tested cluster as a share of the other one's, and that rate.
 	compare := func(rate, callers int) (ratio, peak float64) {
-		l, beside := tested.offer(b.Context(), rate, callers), reference.offer(b.Context(), 0, best)
+		l := tested.offer(b.Context(), rate, callers)
+		beside := reference.offer(b.Context(), 0, best)
 		l.Wait(*warmup)
 		var got float64
 		peak = beside.During(func() { got = l.Measure(*duration).PerSecond() }).PerSecond()
@@ -130,7 +132,9 @@ func overload(b *testing.B, prepare func(*nodes), next func() *messages.Call) {
 	for range *runs {
 		withCrowd, peak := compare(0, crowdCallers)
 		atTwice, _ := compare(max(int(2*peak), 1), 0)
-		peaks, crowd, twice = append(peaks, peak), append(crowd, withCrowd), append(twice, atTwice)
+		peaks = append(peaks, peak)
+		crowd = append(crowd, withCrowd)
+		twice = append(twice, atTwice)
 	}
 	b.Logf("%d callers reach the peak; ratios at twice the rate %.2f, with the crowd %.2f", best, twice, crowd)
 	b.ReportMetric(load.Median(peaks), "peak/s")

@@ -210,7 +210,8 @@ func (t *turn) ownBottleneck() messages.Bottleneck {
 func (rn *runner) nameBottleneck(reply *messages.Reply, cause messages.Bottleneck) {
 	reply.Bottleneck = cause
 	if cause == messages.Bottleneck_BOTTLENECK_MASTER {
-		reply.FirstPartition, reply.LastPartition = rn.env.Group.First(), rn.env.Group.Partition(uint32(rn.reads.state.Count()-1))
+		reply.FirstPartition = rn.env.Group.First()
+		reply.LastPartition = rn.env.Group.Partition(uint32(rn.reads.state.Count() - 1))
 	}
 }
 

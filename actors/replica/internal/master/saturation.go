@@ -33,7 +33,9 @@ const (
 	quickestFactor = 4
 )
 
-func (s *saturation) full(env *shared.Env) bool { return float64(s.open.Count(env.Tick)) >= s.limit(env) }
+func (s *saturation) full(env *shared.Env) bool {
+	return float64(s.open.Count(env.Tick)) >= s.limit(env)
+}
 
 // limit is infinite on an idle loop.
 func (s *saturation) limit(env *shared.Env) float64 {
