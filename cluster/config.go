@@ -200,7 +200,7 @@ type Config struct {
 	// CPU time.
 	Works int
 	// Workers limits how many slow handlers are in progress at a time, whether they compute or wait; further ones are queued.
-	// One kind may use three quarters of the limit, so that other kinds can still run. Default 1024: each costs a goroutine and
+	// One method may use three quarters of the limit, so that others can still run. Default 1024: each costs a goroutine and
 	// its batch of turns.
 	Workers int
 	// Loops is the number of goroutines that run the node's groups. Each can use one core. Groups split until there is

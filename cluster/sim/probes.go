@@ -39,6 +39,7 @@ var probes = []Probe{
 	{"a frame of an earlier process was dropped", false},
 	{"a late atomic send was refused", false},
 	{"a late call was refused", false},
+	{"a late turn left the queue for workers", false},
 	{"a lease with members expired", false},
 	{"a local transaction had to log its turns", false},
 	{"a log was cut after an erasure", false},

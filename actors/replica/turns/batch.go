@@ -174,10 +174,12 @@ type Batch struct {
 
 	instance *instance
 	replica  *actor.PID
-	begun    atomic.Bool
-	yield    atomic.Bool
-	current  atomic.Int32
-	first    [1]Turn
+	// claimed is set by the worker that takes the batch, or by Withdraw.
+	claimed *atomic.Bool
+	begun   atomic.Bool
+	yield   atomic.Bool
+	current atomic.Int32
+	first   [1]Turn
 }
 
 // Make gives the batch n empty turns. One turn needs no memory besides the batch's own.

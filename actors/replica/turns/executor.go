@@ -178,17 +178,43 @@ func (e *executor) run(m Message) (onLoop bool) {
 // job returns a batch as a job for a worker.
 func (c *Config) job(m Message) *Job {
 	b := m.batch()
-	b.OnWorker = true
+	// The sender may reuse a batch that it has withdrawn, so the job must not touch it before it has the claim.
+	claimed := new(atomic.Bool)
+	withdrawn := false
+	b.OnWorker, b.claimed = true, claimed
+	lane := Lane{Kind: b.instance.runner.ID.Kind}
+	if first := b.Turns[0].Method; first != nil {
+		lane.Method = first.Name
+	}
 	return &Job{
-		Kind: b.instance.runner.ID.Kind,
+		Lane: lane,
 		Run: func() {
+			withdrawn = claimed.Swap(true)
+			if withdrawn {
+				return
+			}
 			if !b.instance.stopped.Load() {
 				b.instance.runner.Run(b)
 			}
 			b.instance.working.Store(false)
 		},
-		Done: func() { c.System.Root.Send(b.replica, m) },
+		Done: func() {
+			if !withdrawn {
+				c.System.Root.Send(b.replica, m)
+			}
+		},
 	}
+}
+
+// Withdraw takes back a batch that still waits for a worker, and reports whether it has. The sender then owns it again, and no turn
+// has run. It is called on the loop.
+func (b *Batch) Withdraw() bool {
+	if !b.OnWorker || b.claimed.Swap(true) {
+		return false
+	}
+	b.NotActivated = b.Start != nil
+	b.instance.working.Store(false)
+	return true
 }
 
 // Workers runs batches outside the node's loop. The loop runs short handlers itself, because
@@ -207,6 +233,9 @@ type Workers interface {
 // Job is a batch for a worker. Run executes its handlers, Done returns the results. Both
 // are called once, one after the other, on any goroutine.
 type Job struct {
-	Kind      string
+	Lane      Lane
 	Run, Done func()
 }
+
+// Lane names the jobs that wait for each other: those whose first turns have the same method.
+type Lane struct{ Kind, Method string }

@@ -46,16 +46,20 @@ func (c *Costs) Mean(m *actors.Method) time.Duration {
 const pauseSlack, pauseAll, pauseMax = 100 * time.Millisecond, time.Second, 2 * time.Second
 
 // LatePause returns the pause in milliseconds for a caller that has met a queue as long as its deadline. Quick retries would only
-// take processor time from that queue. And a retry at the last moment would turn the refusal into an unknown outcome.
-func LatePause(left time.Duration) uint32 {
-	return uint32(min(max(left/2, min(max(left, 0), pauseAll)+pauseSlack), pauseMax).Milliseconds())
+// take processor time from that queue. And a retry at the last moment would turn the refusal into an unknown outcome. takes is
+// about how long the call's handlers take.
+func LatePause(left, takes time.Duration) uint32 {
+	pause := min(max(left/2, min(max(left, 0), pauseAll)+pauseSlack), pauseMax)
+	if pause < left && left-pause < 2*takes { // a free actor would start the retry, although it can't end in time
+		pause = left + pauseSlack
+	}
+	return uint32(pause.Milliseconds())
 }
 
 // LateReply refuses a call that can't end in the time that its caller has left.
-func LateReply(method string, id actors.ActorID, left time.Duration) *messages.Reply {
+func LateReply(method string, id actors.ActorID, left, takes time.Duration) *messages.Reply {
 	return &messages.Reply{
-		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: LatePause(left),
-		Message: fmt.Sprintf("%s of %s did not run: more work is waiting than can end before its deadline; "+
-			"retry later, or see 'ringmaster status'", method, id),
+		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: LatePause(left, takes),
+		Message: fmt.Sprintf("%s of %s did not run: more work is waiting than can end before its deadline; retry later", method, id),
 	}
 }

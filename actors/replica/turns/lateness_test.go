@@ -22,3 +22,22 @@ func TestSlowMethodIsLateEarlier(t *testing.T) {
 		}
 	}
 }
+
+func TestPauseLeavesTimeForARetryOrOutlastsTheCall(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		left, takes time.Duration
+		want        uint32
+	}{
+		{200 * ms, 0, 300},
+		{200 * ms, 2000 * ms, 300},
+		{3000 * ms, 0, 1500},
+		{3000 * ms, 500 * ms, 1500},
+		{3000 * ms, 2000 * ms, 3100},
+		{time.Minute, 2000 * ms, 2000},
+	} {
+		if got := LatePause(c.left, c.takes); got != c.want {
+			t.Errorf("%v left for handlers of %v: a pause of %d ms, want %d", c.left, c.takes, got, c.want)
+		}
+	}
+}

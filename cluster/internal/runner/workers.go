@@ -18,14 +18,14 @@ import (
 //
 // Workers have one slot per processor, so handlers that compute leave time for the loop. A handler
 // that waits, for a lock or a lookup, needs no processor. While a processor is idle, handlers lose
-// their slots after a short time and further handlers start. Jobs of one kind start in order, and kinds
-// take turns, so a kind with many slow handlers does not delay the others.
+// their slots after a short time and further handlers start. Jobs of one lane start in order, and lanes
+// take turns, so a method with many slow handlers does not delay the others.
 type Workers struct {
 	off bool
 	// slots limits the handlers that compute at a time.
 	slots int
 	// runningMax limits the handlers that run or wait for something, and
-	// queueMax the batches of one kind that wait for a worker.
+	// queueMax the batches of one lane that wait for a worker.
 	runningMax, queueMax int
 	// idle reports whether a processor has nothing to run.
 	idle    func() bool
@@ -34,9 +34,9 @@ type Workers struct {
 	yield func()
 
 	mu    sync.Mutex
-	kinds map[string]*workerKind
-	// order is the kinds with queued jobs, next to run first.
-	order []*workerKind
+	lanes map[turns.Lane]*workerLane
+	// order is the lanes with queued jobs, next to run first.
+	order []*workerLane
 	// running counts the handlers that have started and not ended; holders has those with
 	// a slot, and since when.
 	running  int
@@ -49,7 +49,7 @@ type Workers struct {
 	recentWait time.Duration
 }
 
-type workerKind struct {
+type workerLane struct {
 	queue   []queuedJob
 	running int
 }
@@ -60,7 +60,7 @@ type queuedJob struct {
 }
 
 const (
-	// workersQueued is how many batches of a kind may wait for a worker. Further ones are rejected,
+	// workersQueued is how many batches of a lane may wait for a worker. Further ones are rejected,
 	// so that callers see an overload and the queue does not grow without limit.
 	workersQueued = 8192
 	// slotTime is how long queued handlers wait for a running one that does not compute. Only about as many slow handlers run as
@@ -79,12 +79,12 @@ const (
 )
 
 // NewWorkers returns a pool with one slot per processor, in which up to most handlers run or wait for something.
-// Some of them are left to other kinds if the handlers of a few kinds all block. With off, it wants no handlers,
+// Some of them are left to other methods if the handlers of a few methods all block. With off, it wants no handlers,
 // so that all run on the loop.
 func NewWorkers(most int, off bool) *Workers {
 	p := &Workers{
 		off: off, slots: runtime.GOMAXPROCS(0), runningMax: most, queueMax: workersQueued,
-		idle: processorIdle, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
+		idle: processorIdle, lanes: map[turns.Lane]*workerLane{}, holders: map[*turns.Job]time.Time{},
 	}
 	p.yield = p.yielder.Yield
 	return p
@@ -98,18 +98,18 @@ func (p *Workers) Wants(slow bool) bool { return !p.off && (slow || raceDetector
 func (p *Workers) Start(j *turns.Job) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	k := p.kinds[j.Kind]
-	if k == nil {
-		k = &workerKind{}
-		p.kinds[j.Kind] = k
+	l := p.lanes[j.Lane]
+	if l == nil {
+		l = &workerLane{}
+		p.lanes[j.Lane] = l
 	}
-	if len(k.queue) >= p.queueMax {
+	if len(l.queue) >= p.queueMax {
 		return false
 	}
-	if len(k.queue) == 0 {
-		p.order = append(p.order, k)
+	if len(l.queue) == 0 {
+		p.order = append(p.order, l)
 	}
-	k.queue = append(k.queue, queuedJob{j, time.Now()})
+	l.queue = append(l.queue, queuedJob{j, time.Now()})
 	p.startLocked(0)
 	return true
 }
@@ -121,11 +121,11 @@ func (p *Workers) startLocked(extra int) {
 		if len(p.holders) >= p.slots {
 			extra--
 		}
-		k, j := p.takeLocked(extra >= 0)
+		l, j := p.takeLocked(extra >= 0)
 		if j == nil {
 			break
 		}
-		sched.Go(func() { p.run(k, j) })
+		sched.Go(func() { p.run(l, j) })
 	}
 	if len(p.order) > 0 && !p.watching {
 		p.watching = true
@@ -134,37 +134,37 @@ func (p *Workers) startLocked(extra int) {
 }
 
 // takeLocked takes the next job that may start; nil if there is none.
-func (p *Workers) takeLocked(withoutSlot bool) (*workerKind, *turns.Job) {
+func (p *Workers) takeLocked(withoutSlot bool) (*workerLane, *turns.Job) {
 	for skipped := 0; skipped < len(p.order) && p.running < p.runningMax && (len(p.holders) < p.slots || withoutSlot); {
-		k := p.order[0]
+		l := p.order[0]
 		p.order = p.order[1:]
-		if !protocol.WithinFairShare(k.running, p.running, p.runningMax) {
-			p.order = append(p.order, k)
+		if !protocol.WithinFairShare(l.running, p.running, p.runningMax) {
+			p.order = append(p.order, l)
 			skipped++
 			continue
 		}
-		next := k.queue[0]
-		k.queue[0] = queuedJob{}
-		k.queue = k.queue[1:]
-		if len(k.queue) > 0 {
-			p.order = append(p.order, k)
+		next := l.queue[0]
+		l.queue[0] = queuedJob{}
+		l.queue = l.queue[1:]
+		if len(l.queue) > 0 {
+			p.order = append(p.order, l)
 		}
 		now := time.Now()
 		p.started++
 		p.waited += now.Sub(next.since)
 		p.recentWait += (now.Sub(next.since) - p.recentWait) / time.Duration(min(p.started, recentJobs))
 		p.running++
-		k.running++
+		l.running++
 		if len(p.holders) < p.slots {
 			p.holders[next.job] = now
 		}
-		return k, next.job
+		return l, next.job
 	}
 	return nil, nil
 }
 
 // run runs a job, then further ones: a new goroutine would have to grow its stack again.
-func (p *Workers) run(k *workerKind, j *turns.Job) {
+func (p *Workers) run(l *workerLane, j *turns.Job) {
 	for since := time.Now(); j != nil; {
 		j.Run()
 		j.Done()
@@ -174,9 +174,9 @@ func (p *Workers) run(k *workerKind, j *turns.Job) {
 		}
 		p.mu.Lock()
 		p.running--
-		k.running--
+		l.running--
 		delete(p.holders, j)
-		k, j = p.takeLocked(false)
+		l, j = p.takeLocked(false)
 		p.mu.Unlock()
 	}
 }
@@ -186,8 +186,8 @@ func (p *Workers) Status() apitypes.WorkersStatus {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := apitypes.WorkersStatus{Busy: p.running}
-	for _, k := range p.order {
-		s.Waiting += len(k.queue)
+	for _, l := range p.order {
+		s.Waiting += len(l.queue)
 	}
 	if s.Waiting > 0 {
 		s.WaitMillis = p.recentWait.Seconds() * 1000

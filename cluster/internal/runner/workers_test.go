@@ -29,10 +29,10 @@ func awaitWorker[T any](t testing.TB, what string, c <-chan T) T {
 }
 
 // start starts a job and returns a channel that is closed when it is done.
-func (p *Workers) start(t *testing.T, kind string, run func()) <-chan struct{} {
+func (p *Workers) start(t *testing.T, method string, run func()) <-chan struct{} {
 	t.Helper()
 	done := make(chan struct{})
-	if !p.Start(&turns.Job{Kind: kind, Run: run, Done: func() { close(done) }}) {
+	if !p.Start(&turns.Job{Lane: turns.Lane{Method: method}, Run: run, Done: func() { close(done) }}) {
 		t.Fatal("the job was rejected")
 	}
 	return done
@@ -96,8 +96,8 @@ func TestBusyProcessorsRunNoMoreHandlers(t *testing.T) {
 	}
 }
 
-// A kind with many slow handlers does not delay another kind by more than one of them.
-func TestKindsTakeTurns(t *testing.T) {
+// A method with many slow handlers does not delay another method by more than one of them.
+func TestMethodsTakeTurns(t *testing.T) {
 	w := NewWorkers(1024, false)
 	w.slots, w.idle = 1, func() bool { return false }
 	gate := make(chan struct{})
@@ -121,7 +121,7 @@ func TestKindsTakeTurns(t *testing.T) {
 		awaitWorker(t, "a handler", d)
 	}
 	if at := slices.Index(order, "b"); at > 1 {
-		t.Errorf("kind b ran after %d handlers of kind a: %v", at, order)
+		t.Errorf("method b ran after %d handlers of method a: %v", at, order)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestWorkersRejectTooManyHandlers(t *testing.T) {
 	w.slots, w.runningMax, w.queueMax = 1, 1, 2
 	gate := make(chan struct{})
 	done := []<-chan struct{}{w.start(t, "a", func() { <-gate }), w.start(t, "a", func() {}), w.start(t, "a", func() {})}
-	if w.Start(&turns.Job{Kind: "a"}) {
+	if w.Start(&turns.Job{Lane: turns.Lane{Method: "a"}}) {
 		t.Error("a job was accepted over the limit")
 	}
 	close(gate)
@@ -164,17 +164,17 @@ func TestComputingHandlersLeaveNoProcessorIdle(t *testing.T) {
 	}
 }
 
-func TestSeveralBlockedKindsLeaveWorkers(t *testing.T) {
+func TestSeveralBlockedMethodsLeaveWorkers(t *testing.T) {
 	w := NewWorkers(64, false)
 	w.slots = 64
 	gate := make(chan struct{})
 	var done []<-chan struct{}
-	for _, kind := range []string{"a", "b", "c"} {
+	for _, method := range []string{"a", "b", "c"} {
 		for range 64 {
-			done = append(done, w.start(t, kind, func() { <-gate }))
+			done = append(done, w.start(t, method, func() { <-gate }))
 		}
 	}
-	awaitWorker(t, "a handler of another kind", w.start(t, "d", func() {}))
+	awaitWorker(t, "a handler of another method", w.start(t, "d", func() {}))
 	close(gate)
 	for _, d := range done {
 		awaitWorker(t, "a handler", d)

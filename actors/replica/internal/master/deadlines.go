@@ -1,6 +1,7 @@
 package master
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -198,6 +199,20 @@ func (rn *runner) refuseOverdue(a *activation) {
 	})
 }
 
+// withdrawsLate takes a batch back from the queue for workers if one of its turns is late, and reports that.
+func (rn *runner) withdrawsLate(run *turnRun) bool {
+	a := run.act
+	now := rn.env.Cfg.Steady()
+	if run.Begun() || !slices.ContainsFunc(run.open(), func(t *turn) bool { return rn.isLate(a, t, now) }) || !run.Withdraw() {
+		return false
+	}
+	rn.env.Reached("a late turn left the queue for workers")
+	a.slow = true // the next batch has one turn, so that a patient one loses its place only once
+	run.CacheBytes = a.cacheBytes
+	run.Deliver()
+	return true
+}
+
 // ownBottleneck is the cause of a refusal in an actor's queue. A turn that has run before may have lost its time at other actors.
 func (t *turn) ownBottleneck() messages.Bottleneck {
 	if t.began != 0 || t.Earlier != nil {
@@ -222,7 +237,12 @@ func (rn *runner) refuseCall(t *turn, cause messages.Bottleneck) {
 	if a := rn.active.pool.Get(id); t.began != 0 || (a != nil && a.likelyPrepares(t)) {
 		rn.env.Transactions.Overloaded.Add(1)
 	}
-	reply := turns.LateReply(t.Name(), id, t.timeLeft(rn.env))
+	takes := max(rn.host.Turns.Costs.Mean(t.Method), rn.crowds.receivers[t.receiver].took)
+	reply := turns.LateReply(t.Name(), id, t.timeLeft(rn.env), takes)
+	if t.receiver != 0 { // the caller may not be allowed to know that actor's key
+		reply.Message = fmt.Sprintf("%s of %s did not run: a receiver of its transaction has more work than can end before its deadline; "+
+			"retry later, or see 'ringmaster status'", t.Name(), id)
+	}
 	// Whatever the call has waited for, a saturated master can't afford the refusals.
 	if cause == messages.Bottleneck_BOTTLENECK_UNSPECIFIED && rn.ledger.congestion.saturation.full(rn.env) {
 		cause = messages.Bottleneck_BOTTLENECK_MASTER

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -96,6 +97,30 @@ func TestTurnThatHasWaitedForAWorkerUntilItsDeadlineDoesNotRun(t *testing.T) {
 	}
 }
 
+// The pool may be full for longer than the caller waits.
+func TestTurnIsRefusedWhileItWaitsForAWorker(t *testing.T) {
+	for _, warm := range []bool{false, true} {
+		f := newLocalFixture(t)
+		if warm {
+			f.call(getOf("a"))
+		}
+		worker := &oneHeldJob{}
+		f.host.Turns.Workers = worker
+		late := f.call(withTimeout(command("a", "Add", 1, 1), time.Second))
+		patient := f.call(withTimeout(command("a", "Add", 2, 2), time.Minute))
+		f.host.Turns.Workers = nil
+		f.wait(750 * time.Millisecond)
+		wantStatuses(t, "waits waits", late, patient)
+		wantExactly(t, "lane", worker.job.Lane, turns.Lane{Kind: "counter", Method: "Add"})
+		f.ticks(1)
+		wantStatuses(t, "OVERLOADED 2", late, patient)
+		worker.job.Run()
+		worker.job.Done()
+		f.passes()
+		wantStatuses(t, "6", f.call(command("a", "Add", 4, 3)))
+	}
+}
+
 // The queries of a slow actor leave its queue for a reader of the committed state, which is as slow.
 func TestQueryBehindASlowQueryIsRefusedInTime(t *testing.T) {
 	f := newLocalFixture(t)
@@ -113,6 +138,7 @@ func TestQueryBehindASlowQueryIsRefusedInTime(t *testing.T) {
 	worker.job.Done()
 	f.passes()
 	wantStatuses(t, "0 OVERLOADED OVERLOADED 0", calls...)
+	wantExactly(t, "bottleneck", calls[1].GetBottleneck(), messages.Bottleneck_BOTTLENECK_ACTOR)
 	finish()
 }
 

@@ -25,6 +25,9 @@ func (rn *runner) checkSlowActors() {
 			for _, t := range run.open() {
 				rn.ledger.congestion.excludeAfter(briefTime, t.req)
 			}
+			if rn.withdrawsLate(run) {
+				continue
+			}
 		}
 		if run.waitsUntil != 0 {
 			rn.checkWaitingBatch(run)

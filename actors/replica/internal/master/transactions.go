@@ -326,7 +326,7 @@ func (ts *transactions) abort(p *preparedTurn) {
 	}
 	reply := abortReply(t, why)
 	if why.GetCode() == lateCode {
-		reply.RetryAfterMs = turns.LatePause(t.timeLeft(ts.env))
+		reply.RetryAfterMs = turns.LatePause(t.timeLeft(ts.env), ts.runner.handlersTime(p.row.GetSends()))
 	}
 	ts.countAbort(reply)
 	ts.releaseReservations(t)

@@ -159,7 +159,9 @@ func (rs *staleReaders) start(a *staleReader) {
 		switch {
 		case rs.turns.Costs.Late(rd.limit, rd.method, now, 0):
 			rs.env.Reached("a reader refused a late query")
-			rs.stale.answer(rd, turns.LateReply(rd.method.Name, a.ID, time.Duration(rd.until-now)), 0, 0)
+			reply := turns.LateReply(rd.method.Name, a.ID, time.Duration(rd.until-now), rs.turns.Costs.Mean(rd.method))
+			reply.Bottleneck = messages.Bottleneck_BOTTLENECK_ACTOR
+			rs.stale.answer(rd, reply, 0, 0)
 		case rs.stale.freshFor(rd):
 			return false
 		default:

@@ -37,7 +37,7 @@ func (w *workers) Start(j *turns.Job) bool {
 	}
 	most := 2 * time.Millisecond
 	if slow && r.IntN(50) == 0 {
-		most = w.times.DelayMax(j.Kind) // the turn waits for a worker, or its handler waits
+		most = w.times.DelayMax(j.Lane.Kind) // the turn waits for a worker, or its handler waits
 	}
 	w.queued++
 	w.h.After(w.l, virtual.Between(r, 0, most), func() {
@@ -55,7 +55,7 @@ func (w *workers) Start(j *turns.Job) bool {
 // run runs the handlers of a job, and then calls done. A slow job is a process that waits after
 // each handler, so its node continues between the turns of a batch.
 func (w *workers) run(j *turns.Job, done func()) {
-	if w.times.times[j.Kind] == 0 {
+	if w.times.times[j.Lane.Kind] == 0 {
 		j.Run()
 		done()
 		return
