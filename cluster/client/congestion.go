@@ -38,6 +38,9 @@ type budget struct {
 	refused, probed int64
 	// needed is refused, or when a call last lacked credit. A budget that ended earlier would let the whole excess through at once.
 	needed int64
+	// timeoutMs is the longest timeout of the attempts that the node has refused since the client's time timeoutAt.
+	timeoutMs uint32
+	timeoutAt int64
 }
 
 const (
@@ -80,7 +83,7 @@ func (g *congestion) noteReply(op *operation, r *messages.Reply, now func() int6
 	defer g.mu.Unlock()
 	ofMaster, ofActor := g.budgetsOf(op)
 	if cause == messages.Bottleneck_BOTTLENECK_MASTER {
-		limited := &masterBudget{r.GetFirstPartition(), r.GetLastPartition(), ofMaster.afterRefusal(now())}
+		limited := &masterBudget{r.GetFirstPartition(), r.GetLastPartition(), ofMaster.afterRefusal(op, now())}
 		// After a split, the group's earlier budget has partitions of another master.
 		g.masters = slices.DeleteFunc(g.masters, func(m *masterBudget) bool { return m.first <= limited.last && limited.first <= m.last })
 		g.masters = append(g.masters, limited)
@@ -91,7 +94,7 @@ func (g *congestion) noteReply(op *operation, r *messages.Reply, now func() int6
 		if g.methods == nil {
 			g.methods = map[actorMethod]*budget{}
 		}
-		g.methods[op.actorMethod()] = new(ofActor.afterRefusal(now()))
+		g.methods[op.actorMethod()] = new(ofActor.afterRefusal(op, now()))
 	} else {
 		ofActor.earn()
 	}
@@ -106,14 +109,16 @@ func (g *congestion) refusal(op *operation, now int64) *messages.Reply {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	ofMaster, ofActor := g.budgetsOf(op)
-	if ofMaster.allows(now) && ofActor.allows(now) {
-		ofMaster.spend(now)
-		ofActor.spend(now)
+	reply := &messages.Reply{Code: messages.Code_CODE_OVERLOADED}
+	switch {
+	case !ofMaster.allows(op, now):
+		reply.Message = "the client held the call back, because the actor's master has more work than can end in time"
+	case !ofActor.allows(op, now):
+		reply.Message = "the client held the call back, because its actor has more work than can end in time"
+	default:
+		ofMaster.spend(op, now)
+		ofActor.spend(op, now)
 		return nil
-	}
-	reply := &messages.Reply{
-		Code:    messages.Code_CODE_OVERLOADED,
-		Message: "the actor or its master refuses calls, because more work is waiting than can end in time; see 'ringmaster status'",
 	}
 	if left := time.Duration(op.deadline - now); left < retryTimeMin {
 		reply.RetryAfterMs = uint32(left.Milliseconds())
@@ -121,13 +126,23 @@ func (g *congestion) refusal(op *operation, now int64) *messages.Reply {
 	return reply
 }
 
-// afterRefusal, earn, allows and spend accept a nil budget.
-func (b *budget) afterRefusal(now int64) budget {
-	credit := refusedCredit
-	if b != nil {
-		credit = min(b.credit, credit)
+// All methods but ended accept a nil budget.
+func (b *budget) afterRefusal(op *operation, now int64) budget {
+	next := budget{credit: refusedCredit, refused: now, probed: now, needed: now, timeoutMs: op.call.GetTimeoutMs(), timeoutAt: now}
+	if b == nil {
+		return next
 	}
-	return budget{credit: credit, refused: now, probed: now, needed: now}
+	next.credit = min(b.credit, next.credit)
+	if b.timeoutMs > next.timeoutMs && now-b.timeoutAt < int64(budgetKept) {
+		next.timeoutMs, next.timeoutAt = b.timeoutMs, b.timeoutAt
+	}
+	return next
+}
+
+// spares reports whether an attempt needs no credit. With much more time than the refused ones, it can wait in the node's queue.
+// In the client, it would compete with the whole excess for credit.
+func (b *budget) spares(op *operation) bool {
+	return b == nil || op.call.GetTimeoutMs()/2 > b.timeoutMs
 }
 
 func (b *budget) earn() {
@@ -136,17 +151,17 @@ func (b *budget) earn() {
 	}
 }
 
-func (b *budget) allows(now int64) bool {
-	if b == nil || b.credit >= callCredit {
+func (b *budget) allows(op *operation, now int64) bool {
+	if b.spares(op) || b.credit >= callCredit {
 		return true
 	}
 	b.needed = now
 	return now-b.probed >= int64(probeInterval)
 }
 
-func (b *budget) spend(now int64) {
+func (b *budget) spend(op *operation, now int64) {
 	switch {
-	case b == nil:
+	case b.spares(op):
 	case b.credit >= callCredit:
 		b.credit -= callCredit
 	default:

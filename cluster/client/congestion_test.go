@@ -89,6 +89,34 @@ func offer(t *testing.T, c *Client, calls int, keys ...string) []int {
 	return served
 }
 
+// The node has room for any call that can wait for 3 s.
+func TestPatientCallsPassAFlood(t *testing.T) {
+	hot := keyIn(1)
+	for _, floodTimeout := range []time.Duration{time.Second, 2 * time.Second} {
+		testnodes.InVirtualTime(t, func(t *testing.T) {
+			w := newFakeCluster(t, 1)
+			c := w.dial()
+			w.nodes[0].on(func(call *messages.Call) *messages.Reply {
+				if call.GetTimeoutMs() >= 3000 {
+					return nil
+				}
+				return refusalFor(messages.Bottleneck_BOTTLENECK_ACTOR)
+			})
+			var flood sync.WaitGroup
+			defer flood.Wait()
+			for i := range 400 {
+				flood.Go(func() { _, _ = addOne(within(t, floodTimeout), c, hot) }) // it is refused
+				if i%40 == 39 {
+					if _, err := addOne(within(t, 5*time.Second), c, hot); err != nil {
+						t.Error(err)
+					}
+				}
+				_ = sched.Sleep(t.Context(), 5*time.Millisecond) // in virtual time
+			}
+		})
+	}
+}
+
 // tryCall reports whether the client would send a call to a partition.
 func tryCall(g *congestion, partition uint64, now time.Duration) bool {
 	return g.refusal(&operation{partition: partition, call: &messages.Call{}}, int64(now)) == nil

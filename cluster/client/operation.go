@@ -110,6 +110,11 @@ func (c *Client) dispatch(op *operation) {
 		c.park(op, now)
 		return
 	}
+	timeout := time.Duration(op.deadline - now)
+	if op.call.GetQuestion().GetWatch() == nil { // a watch is a long poll
+		timeout = min(timeout, protocol.LiveWait(op.call)+op.attemptLimit())
+	}
+	op.call.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
 	if refusal := c.congestion.refusal(op, now); refusal != nil {
 		c.retryRefused(op, p, refusal)
 		return
@@ -119,11 +124,6 @@ func (c *Client) dispatch(op *operation) {
 	if op.finished.Load() {
 		return
 	}
-	timeout := time.Duration(op.deadline - now)
-	if op.call.GetQuestion().GetWatch() == nil { // a watch is a long poll
-		timeout = min(timeout, protocol.LiveWait(op.call)+op.attemptLimit())
-	}
-	op.call.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
 	op.call.Elsewhere = !c.opts.failFast && c.hasAlternative(p)
 	op.attempts++
 	if !p.send(op, now+int64(timeout+attemptGrace)) {
@@ -136,11 +136,11 @@ func (c *Client) dispatch(op *operation) {
 // attemptLimit grows with the call's age. With a fixed limit, a node whose queue takes longer would only answer attempts that
 // have ended, and their repetitions would keep the queue full.
 func (op *operation) attemptLimit() time.Duration {
-	if op.attempts == 0 {
-		return attemptTimeout
-	}
 	if op.refusal.Load().GetCode() == messages.Code_CODE_OVERLOADED {
 		return attemptTimeoutQueued
+	}
+	if op.attempts == 0 {
+		return attemptTimeout
 	}
 	return min(attemptTimeout+time.Since(op.created).Truncate(attemptTimeout), attemptTimeoutMax)
 }
