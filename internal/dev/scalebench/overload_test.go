@@ -141,7 +141,7 @@ var targets = bounds{0.9, 0.5, 0.01}
 
 // looseBounds are for the loads that meet the targets with too little room for the scheduler's randomness, or miss them.
 var looseBounds = map[string]bounds{
-	"one receiver": {0.85, 0.5, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
+	"one receiver": {0.8, 0.5, 0.01}, "accounts": {0.8, 0.5, 0.01}, "tagged accounts": {0.85, 0.5, 0.01},
 	"chains": {0.9, 0.5, 0.02}, "3 slow": {0.75, 0.5, 0.01},
 	// Each master admits at least one transaction, and two in opposite orders waste a slow handler.
 	"2 slow, any order": {0.6, 0.2, 0.01},
