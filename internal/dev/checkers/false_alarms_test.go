@@ -108,7 +108,8 @@ func TestEachExampleIsChecked(t *testing.T) {
 func TestNoFalseAlarms(t *testing.T) {
 	testkit.Slow(t)
 	const sim = "sim --scenario generated --seeds 1 --duration 5s --nodes 3 --shrink 0"
-	const chaos = "chaos --seed 1 --duration 6s --nodes 3 --thinking 20ms --fault kill --report -"
+	// This seed leaves no majority for most of the first six seconds, so a shorter run may have too few calls for a verdict.
+	const chaos = "chaos --seed 1 --duration 12s --nodes 3 --thinking 20ms --fault kill --report -"
 	t.Run("sim", func(t *testing.T) { checkOwn(t, "everything", sim).requireNoAlarm(t) })
 	t.Run("chaos", func(t *testing.T) { checkOwn(t, "everything", chaos).requireNoAlarm(t) })
 	// Among all kinds, a short run may not reach the transactions.
