@@ -5,7 +5,7 @@ import { listen } from "../mock/server.mjs";
 import { call, executable, launch, open, tooWide, violations } from "./browser.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
-const port = Number(process.env.FIRST_PORT ?? 15720);
+const port = Number(process.env.FIRST_PORT ?? 32_100); // above the blocks of ports that other tests claim
 const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",

@@ -23,17 +23,38 @@ function program(source) {
   return path;
 }
 
-/** FIRST_PORT keeps the tests within a thousand ports, on a machine that others use too. */
-const [firstPort, portRange] = process.env.FIRST_PORT ? [Number(process.env.FIRST_PORT) + 100, 850] : [20_000, 10_000];
+/** listenAt returns a server on a loopback port, or nothing if the port is in use. */
+async function listenAt(port) {
+  const server = createServer().listen(port, "127.0.0.1");
+  if (await once(server, "listening").catch(() => false)) return server;
+}
+
+/**
+ * ownPorts yields unused ports from blocks that this process claims, as internal/machine/ports.go does. Go tests may run meanwhile,
+ * and they bind some ports of their blocks minutes later. Browsers refuse a port of the first block.
+ */
+async function* ownPorts() {
+  const [from, step, blocks] = [10_000, 128, 171];
+  for (;;) {
+    const first = from + step * (1 + Math.floor(Math.random() * (blocks - 1)));
+    const claim = await listenAt(first + step - 1);
+    if (!claim) continue;
+    claim.unref();
+    for (let port = first; port < first + step - 1; port++) {
+      const server = await listenAt(port);
+      if (!server) continue;
+      await new Promise((done) => server.close(done));
+      yield port;
+    }
+  }
+}
+
+const unused = ownPorts();
 
 /** freePorts returns unused ports below the range of outgoing connections, so a node that restarts gets its ports back. */
 export async function freePorts(count) {
   const ports = [];
-  for (let port = firstPort + Math.floor(Math.random() * portRange); ports.length < count; port++) {
-    const server = createServer().listen(port, "127.0.0.1");
-    if (await once(server, "listening").catch(() => false)) ports.push(port);
-    await new Promise((done) => server.close(done));
-  }
+  while (ports.length < count) ports.push((await unused.next()).value);
   return ports;
 }
 
